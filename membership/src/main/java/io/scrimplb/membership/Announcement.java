@@ -34,8 +34,8 @@ public record Announcement(
     }
 
     /**
-     * Creates an announcement with {@code complete} set to false, so load balancers cannot assume that a missing
-     * application was removed on purpose.
+     * Creates a possibly incomplete announcement. If an application is missing from the list, load balancers do not
+     * assume that it was removed on purpose.
      */
     public Announcement(
             long revision,
@@ -62,10 +62,10 @@ public record Announcement(
     }
 
     /**
-     * Returns a copy that leads to the applications by another way, such as a tunnel.
+     * Returns a copy with a different address and tunnel mode.
      *
-     * @param same the applications of this announcement, adapted to the new address. If any are missing, the copy is
-     *     not marked as complete
+     * @param same the applications for the copy. If any of the original applications are missing, the copy is marked as
+     *     incomplete
      */
     public Announcement via(@Nullable String address, List<Application> same, TunnelMode mode) {
         return new Announcement(
@@ -73,8 +73,8 @@ public record Announcement(
     }
 
     /**
-     * Returns a copy that adds each container's creation time as the load balancer's clock would have shown it. The
-     * backend's clock may differ. See {@link NamedEndpoint#receivedAt} for the parameters.
+     * Returns a copy with the containers' creation times converted from the backend's clock to the load balancer's
+     * clock. See {@link NamedEndpoint#receivedAt} for the parameters.
      */
     public Announcement receivedAt(long sentMillis, long receivedMillis) {
         List<Application> dated = new ArrayList<>(applications.size());

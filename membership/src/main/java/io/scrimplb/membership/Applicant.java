@@ -4,18 +4,17 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * A machine that asks a load balancer for a credential with which to join the cluster. It is not trusted yet, and this
- * record holds only what the TLS handshake has proved.
+ * A machine that is requesting a credential to join the cluster. The machine is not trusted yet, so this record
+ * contains only facts verified by the TLS handshake.
  *
  * @param publicKey the machine's public key, as text
- * @param token the join token that the machine presented; empty unless the token is signed with a cluster secret that
- *     is still accepted
+ * @param token the machine's join token; empty if no accepted cluster secret has signed it
  */
 public record Applicant(String publicKey, Optional<Token> token) {
     /**
-     * The contents of an applicant's certificate.
+     * The details from the certificate of a joining member.
      *
-     * @param expires the expiry time; empty for the credential of an enrolled machine
+     * @param expires the expiry time; empty for an enrolled machine, whose credential does not expire
      */
     public record Token(CredentialRef credential, Claims claims, Optional<Instant> expires) {}
 }

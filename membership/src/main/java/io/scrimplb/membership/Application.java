@@ -53,9 +53,8 @@ public record Application(
     public static final String STOPPED = "[stopped]";
 
     /**
-     * A dummy domain. If an application's definition is so broken that its domains cannot be read, the backend
-     * announces a {@link #closed} placeholder with this domain instead. RFC 6761 guarantees that no real host has this
-     * name.
+     * A dummy domain, announced for an application whose real domains cannot be read from its broken definition. RFC
+     * 6761 guarantees that no real host has this name.
      */
     public static final String UNKNOWN_DOMAIN = "unknown.invalid";
 
@@ -93,12 +92,8 @@ public record Application(
     }
 
     /**
-     * Returns a placeholder that reserves this application's routes but serves nothing. While nobody serves those
-     * routes, load balancers answer 503. This keeps a request for {@code /admin}, say, from falling through to the
-     * application at {@code /}.
-     *
-     * <p>A backend announces a placeholder for each definition that it cannot use. In a tree of load balancers, a child
-     * announces one to its parents for each application with access filters.
+     * Returns a placeholder that reserves this application's routes. If the routes have no real endpoint, requests get
+     * a 503. Without the placeholder, a request for {@code /admin} could fall through to the application at {@code /}.
      *
      * @param number makes the placeholder's {@link #identity} unique within an announcement
      */
@@ -322,7 +317,7 @@ public record Application(
                 endpoint);
     }
 
-    /** Returns a copy with another port and endpoint. */
+    /** Returns a copy with the given application port and named endpoint. */
     public Application at(int port, @Nullable NamedEndpoint other) {
         return new Application(
                 name, domains, paths, listenPort, port, protocol, version, weight, options, branch, other);

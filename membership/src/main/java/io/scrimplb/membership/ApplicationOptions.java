@@ -7,19 +7,16 @@ import org.jspecify.annotations.Nullable;
 /**
  * Additional settings of an application.
  *
- * @param backendTls how to verify the application's certificate, or null for the default. Used only with the https
- *     protocol
- * @param proxyProtocol the PROXY protocol version used to pass the client's address to the application, or null to
- *     disable it
- * @param hsts the HTTP Strict Transport Security policy, or null to disable it
- * @param settings all other settings as a JSON object with configuration keys, or null. At most 8 KiB of ASCII,
- *     excluding error pages. The cluster passes them on unparsed, so the load balancer must validate them
- * @param compatibleWith the versions or version ranges alongside which this version may serve: at most 8, each of 1 to
- *     64 printable characters
- * @param content the directory or Unix socket that the member serves on the application's port, or null if the
- *     application listens itself
- * @param definedIn the file or container that defines the application; empty if unknown. It is unverified and used only
- *     for display
+ * @param backendTls how to verify an HTTPS application's certificate, or null for the default
+ * @param proxyProtocol the PROXY protocol version that the application expects, or null for none
+ * @param hsts the HTTP Strict Transport Security policy, or null for none
+ * @param settings a JSON object with all other settings, or null. Limited to 8 KiB of ASCII, not counting error pages.
+ *     The receiving load balancer must validate the JSON
+ * @param compatibleWith up to 8 versions or version ranges that may serve alongside this version. Each has 1 to 64
+ *     printable characters
+ * @param content the directory or Unix socket being served, or null for an application with its own port
+ * @param definedIn the file or container that defines the application, or empty if unknown. This unverified text is
+ *     only for display
  */
 public record ApplicationOptions(
         @Nullable BackendTls backendTls,
@@ -65,13 +62,12 @@ public record ApplicationOptions(
     }
 
     /**
-     * Identifies what an application serves: a directory, a Unix socket, or a program behind a child load balancer. To
-     * protect that content, load balancers need to know which other applications and paths lead to it.
+     * Identifies the content behind an application, such as a directory or a Unix socket. To enforce access rules, a
+     * load balancer must know when different URLs lead to the same content.
      *
-     * @param id identifies the content without revealing its path. Applications with the same content have the same id
-     * @param substitutes the index file names and the fallback path, which may be served in place of the requested
-     *     path; at most {@link #MAX_SUBSTITUTES}
-     * @param rewrites the path rewrites done by a child load balancer or its descendants, or null if there are none
+     * @param id an opaque ID, which is equal for applications with the same content
+     * @param substitutes the index files and the fallback file, with at most {@link #MAX_SUBSTITUTES} elements
+     * @param rewrites how child load balancers rewrite paths, or null if they do not
      */
     public record Content(
             String id, List<String> substitutes, @Nullable Rewrites rewrites) {
@@ -83,7 +79,7 @@ public record ApplicationOptions(
     }
 
     /**
-     * The path prefix rewrites done by a child load balancer and its descendants.
+     * Lists how a child load balancer and its descendants rewrite path prefixes.
      *
      * @param replacements at most {@link Content#MAX_SUBSTITUTES} entries
      * @param complete false if the list was truncated
@@ -108,12 +104,11 @@ public record ApplicationOptions(
     }
 
     /**
-     * How the load balancer verifies the application's certificate when it connects by TLS.
+     * The settings for verifying an application's TLS certificate.
      *
-     * @param ca certificates of the trusted authorities in PEM, at most 16 KiB of ASCII; null for the public
-     *     authorities
-     * @param serverName host name in lower case, sent as SNI and expected in the certificate; null for the
-     *     application's first domain that is not a wildcard, or else its address
+     * @param ca the trusted CA certificates in PEM, at most 16 KiB of ASCII; null to trust the public CAs
+     * @param serverName the lower-case host name to send as SNI and to expect in the certificate. If null, the
+     *     application's first non-wildcard domain is used. Without such a domain, the endpoint's address is used
      * @param insecure whether to accept any certificate
      */
     public record BackendTls(@Nullable String ca, @Nullable String serverName, boolean insecure) {}
@@ -136,10 +131,10 @@ public record ApplicationOptions(
     }
 
     /**
-     * Tells browsers to use only https for the application (RFC 6797).
+     * An HSTS policy, which tells browsers to use only HTTPS (RFC 6797).
      *
-     * @param maxAgeSeconds how long, 0 to ten years; 0 revokes an earlier header
-     * @param includeSubdomains whether it applies to subdomains too
+     * @param maxAgeSeconds how long browsers remember the policy, at most ten years. A value of 0 revokes the policy
+     * @param includeSubdomains whether the policy also covers subdomains
      */
     public record Hsts(@JsonProperty("max-age") long maxAgeSeconds, boolean includeSubdomains) {}
 }

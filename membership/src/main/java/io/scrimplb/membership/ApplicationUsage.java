@@ -4,19 +4,18 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A load balancer's report to a backend about the traffic to one of its applications. The backend needs it to deploy
- * the application or put it to sleep.
+ * A load balancer's report on an application's traffic. Backends use these reports for deploys and for putting idle
+ * applications to sleep.
  *
- * @param waiting the number of requests and TCP sessions waiting for an endpoint
- * @param activity a value that changes whenever a request or session begins or ends at the backend's endpoints
- * @param versions the state of each version; reported only in the modes {@link HoldMode#CANARY} and {@link
- *     HoldMode#SWITCH}
+ * @param waiting the number of queued requests and TCP sessions
+ * @param activity a value that changes whenever the backend's endpoints start or finish a request or session
+ * @param versions the state of each version; filled in only for {@link HoldMode#CANARY} and {@link HoldMode#SWITCH}
  */
 public record ApplicationUsage(
         int waiting, long activity, List<OfEndpoint> endpoints, Map<String, VersionState> versions) {
     /**
-     * Maximum number of simultaneous deploys that a load balancer supports per backend. For any further application, it
-     * neither reports versions nor probes endpoints.
+     * Maximum number of concurrent deploys per backend. For any further deploys, load balancers neither report versions
+     * nor probe endpoints.
      */
     public static final int MAX_DEPLOYS = 32;
 
@@ -26,10 +25,7 @@ public record ApplicationUsage(
         versions = Map.copyOf(versions);
     }
 
-    /**
-     * The part that an endpoint plays in load balancing. Pausing the application or putting it to sleep does not change
-     * the role.
-     */
+    /** An endpoint's role in load balancing. The role stays the same while the application is paused or asleep. */
     public enum EndpointRole {
         SERVING,
         /** The endpoint has weight 0. */
@@ -43,7 +39,7 @@ public record ApplicationUsage(
     /** The rollout state of a version at the load balancer. */
     public enum VersionState {
         CURRENT,
-        /** The version was current until recently. It would become current again if its endpoints came back. */
+        /** The version recently lost its endpoints. If they return, it becomes the current version again. */
         RECENT,
         /** Another version was promoted, or an operator has put this version on hold. */
         REPLACED,

@@ -5,15 +5,14 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A summary of an application's endpoints, which a child load balancer announces to its parents. The child announces
- * each version separately, with one port per version.
+ * A summary of the endpoints of one application version. A child load balancer sends these summaries to its parents.
  *
- * @param path the longest chain of load balancers that the announcement has passed through, from the lowest up to the
- *     child; 1 to 16 names of up to 80 visible characters
+ * @param path the longest chain of load balancers between an endpoint and the child, ending with the child; 1 to 16
+ *     names of up to 80 visible characters
  * @param endpoints the number of endpoints behind the child, 1 to 1,000,000
- * @param weight the sum of their weights, 0 to 1,000,000,000
- * @param state the best state of any endpoint. Only endpoints in this state are counted
- * @param tenant the claims of the tenant behind the child, or null if only the child's operator serves the application
+ * @param weight the total weight of the endpoints, 0 to 1,000,000,000
+ * @param state the best state of any endpoint. The count and weight include only endpoints in this state
+ * @param tenant the rights of the application's tenant, or null if the application belongs to the child's operator
  */
 public record Branch(
         List<String> path,
@@ -26,8 +25,8 @@ public record Branch(
     public enum State {
         FIT,
         /**
-         * The endpoints may have failed and should be avoided. Unlike {@code STOPPED}, this is not enough to switch
-         * traffic to another version of the application.
+         * The endpoints may have failed and should be avoided. Traffic does not switch to another application version
+         * until the state is {@code STOPPED}.
          */
         DOUBTED,
         STOPPED;

@@ -1,11 +1,11 @@
 package io.scrimplb.membership;
 
 /**
- * A cluster member that this member cannot talk to directly, so that a third member relays their messages.
+ * A cluster member that can be reached only through another member, called the relay.
  *
- * @param relay the role of the third member. A backend may be on the same machine as the member for which it relays, so
- *     its success proves less about the network than a load balancer's
- * @param confirmed false while the first direct connection may still be in progress. Report only confirmed links to the
- *     operator
+ * @param relay the relay's role. A backend relay does not prove that the network works, because it may be on the same
+ *     machine as {@code member}
+ * @param confirmed false while the first attempt to connect directly is still pending. Do not warn the operator until
+ *     this is true
  */
 public record BrokenLink(Member member, Role relay, boolean confirmed) {}

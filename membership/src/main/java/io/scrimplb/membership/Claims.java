@@ -6,17 +6,15 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The domains, ports and addresses that a member's applications may use, according to its certificate.
+ * The domains, ports and addresses that a member's certificate allows its applications to use.
  *
- * <p>Only members with the cluster secret are {@link #UNLIMITED}. A join token never equals that value: even without
- * restrictions, it lists the ports 1-65535.
+ * <p>{@link #UNLIMITED} is reserved for members with the cluster secret. A join token without restrictions differs by
+ * listing the ports 1-65535.
  *
- * <p>If domains are restricted, an application without a domain is rejected, because it would match every host.
- *
- * @param domains the allowed domains in lower case; an empty list or {@code *} allows all. {@code *.example.com} allows
- *     itself and every host or wildcard under {@code example.com}
+ * @param domains the allowed domains in lower case; empty or {@code *} to allow all. {@code *.example.com} allows all
+ *     subdomains. If domains are restricted, catch-all applications are not allowed
  * @param ports the allowed listen ports; empty to allow all
- * @param addresses the addresses at which applications may run, in addition to the address of the member's connection
+ * @param addresses the allowed endpoint addresses, in addition to the member's own address
  */
 public record Claims(List<String> domains, List<PortRange> ports, List<AddressRange> addresses) {
     /** The domain that matches any host. */
@@ -101,16 +99,16 @@ public record Claims(List<String> domains, List<PortRange> ports, List<AddressRa
     /**
      * Returns whether an application may take a whole port for raw TCP or UDP.
      *
-     * <p>A token that is limited to certain domains must list the port explicitly. Even then it cannot take port 80 or
-     * 443, where it would receive other domains' traffic, including certificate validation requests.
+     * <p>If the token restricts domains, it must list the port explicitly. Such a token never allows ports 80 and 443,
+     * because they carry other domains' traffic and certificate challenges.
      */
     public boolean allowsWholePort(int port) {
         return allowsPort(port) && (allowsDomain(ANY_DOMAIN) || (namesPorts() && port != 80 && port != 443));
     }
 
     /**
-     * Returns whether the member may announce applications at {@code address} even though it connects from somewhere
-     * else. Unlimited claims allow any address.
+     * Returns whether the member may announce endpoints at the given address, in addition to its own. Always true for
+     * unlimited claims.
      */
     public boolean allowsAddress(InetAddress address) {
         return unlimited() || addresses.stream().anyMatch(range -> range.contains(address));

@@ -12,11 +12,11 @@ public record ClusterProblem(Kind kind, String message, String hint) {
         SEED_SOURCE_FAILED,
         /** No cluster member answers at one of the seed addresses. */
         SEED_UNREACHABLE,
-        /** The member at a seed has another cluster name or protocol version. */
+        /** A seed address leads to a member with a different cluster name or protocol version. */
         SEED_INCOMPATIBLE,
-        /** The member at a seed does not accept the secret, token or credential of this member. */
+        /** A seed member rejected our secret, token or credential. */
         JOIN_REFUSED,
-        /** Joining has not succeeded yet, for any other reason. */
+        /** This member has not joined the cluster yet, and no more specific kind applies. */
         JOIN_PENDING,
         ADDRESS_LOST,
         PACKETS_LOST,

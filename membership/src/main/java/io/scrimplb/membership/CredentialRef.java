@@ -5,11 +5,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Identifies the credential with which a member joined or an application was announced, so that it can be revoked. The
- * reference is not secret.
+ * Identifies a credential, so that its members and applications can be found when it is revoked. Not secret.
  *
- * @param id 32 hexadecimal digits, shared by all processes that use the same token or run on the same invited machine
- * @param authority the 16-digit hexadecimal fingerprint of the CA derived from the cluster secret
+ * @param id 32 hex digits. Processes share an id if they use the same token or run on the same invited machine
+ * @param authority the fingerprint of the cluster's CA, as 16 hex digits
  */
 public record CredentialRef(String id, String authority) {
     /** The absence of a credential, used in clusters without a secret and for callers without their own token. */

@@ -6,14 +6,14 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * A load balancer's response to a {@link DrainRequest}, reporting the traffic still in flight to the backend.
+ * A load balancer's response to a {@link DrainRequest}.
  *
  * @param number the number of the drain request
- * @param inFlight the non-zero counts of requests and sessions, keyed by application name, or by endpoint identity if
- *     the request used one. WebSockets and TCP sessions count until they are closed
- * @param needed the applications of a leaving backend that still receive requests because they have no other endpoint
- * @param unreachable the load balancers that disappeared from the cluster without stopping and may still send requests
- * @param usage the usage of each drained or held application, keyed by name
+ * @param inFlight the number of open requests, WebSockets and TCP sessions for each draining application or endpoint.
+ *     Zero counts are omitted
+ * @param needed the applications for which the draining backend is the only option. They keep getting requests
+ * @param unreachable the load balancers that left without notice and may still be sending requests
+ * @param usage traffic details for each draining or paused application, by name
  */
 public record DrainProgress(
         long number,

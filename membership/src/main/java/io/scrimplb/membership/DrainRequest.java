@@ -4,13 +4,13 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * A backend's request that load balancers stop sending new requests to its applications and report how many are in
- * flight.
+ * Asks the load balancers to stop sending new requests to a backend's applications. They reply with the number of
+ * requests still in flight.
  *
- * @param number a sequence number, at least 1 and higher than in the backend's earlier requests
- * @param leaving whether the backend is about to leave the cluster; see {@link Announcement#leaving()}. Its
- *     applications may keep running, so they still receive requests if there is no other endpoint
- * @param applications the applications that must not receive any new requests because they are about to stop
+ * @param number a positive sequence number that increases with each drain request
+ * @param leaving whether the backend is about to leave the cluster. If so, its endpoints are used only as a last
+ *     resort; see {@link Announcement#leaving()}
+ * @param applications the applications that are about to stop and must get no new requests
  * @param holds the applications being deployed or put to sleep, keyed by name
  */
 public record DrainRequest(long number, boolean leaving, Set<String> applications, Map<String, HoldMode> holds) {

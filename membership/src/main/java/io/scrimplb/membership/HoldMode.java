@@ -7,16 +7,19 @@ package io.scrimplb.membership;
 public enum HoldMode {
     /** Requests are routed normally. The backend wants to know when the application is idle. */
     WATCH,
-    /** Requests are routed normally. The backend also wants to know the rollout state of each version. */
+    /** Requests are routed normally. The load balancers' reports include the rollout state of each version. */
     CANARY,
     /**
-     * Like {@link #CANARY}, but the deploy cannot continue until the load balancers have reported. They also test
-     * whether they can connect to the backend's endpoints with weight 0, which get no requests.
+     * A deployment is waiting for the load balancers to report the state of each version. Meanwhile, the load balancers
+     * route requests normally and test whether they can reach the backend's standby endpoints (weight 0).
      */
     SWITCH,
     /** New requests go to the endpoints of other backends, or wait if there are none. */
     PAUSE,
-    /** Like {@link #PAUSE}, but the backend starts the application when it learns that requests are waiting. */
+    /**
+     * The application is asleep. New requests go to other backends, or wait if there are none. A waiting request makes
+     * the backend start the application.
+     */
     SLEEP,
     /** The backend could not start the application. New requests go to other backends, or else get 503. */
     START_FAILED;

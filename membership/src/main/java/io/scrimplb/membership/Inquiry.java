@@ -8,20 +8,18 @@ package io.scrimplb.membership;
 public record Inquiry(long number, Question question, Application application) {
     /** What the member wants to know. */
     public enum Question {
-        /** Asks what would happen if the member announced the application, replacing any with the same name. */
+        /** Asks what would happen if the member added the application, or updated it if it already exists. */
         ADDING,
         /**
-         * Asks what would happen if the member removed the application for good, which includes unblocking its paths
-         * with {@link #REOPENING}.
+         * Asks what would happen if the member removed the application permanently and unblocked its paths. See {@link
+         * #REOPENING}.
          */
         REMOVING,
         /**
-         * Asks the load balancer to unblock the paths of an application that the member has removed. If an application
-         * had access filters, its paths otherwise stay blocked after it disappears. The answer describes the resulting
-         * state.
+         * Asks the load balancer to unblock the paths of a removed application. Without this request, paths that had
+         * access filters stay blocked. The answer describes the resulting state.
          *
-         * <p>If the member knows only the application's name, it sends a {@linkplain Application#closed placeholder}
-         * with that name.
+         * <p>If the member knows only the application's name, it sends a placeholder; see {@link Application#closed}.
          */
         REOPENING,
         /** Asks whether and where the application is served. */

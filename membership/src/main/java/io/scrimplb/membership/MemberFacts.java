@@ -5,15 +5,16 @@ import java.net.InetAddress;
 import java.util.Optional;
 
 /**
- * A member's permissions, address and credential. They can be trusted because they come from its connection, not from
- * its messages.
+ * A member's permissions, address and credential. These facts come from the authenticated connection, so the member
+ * cannot forge them.
  *
- * <p>The address counts as unknown if this process reached a tenant by connecting to a local port, because that port
- * could be forwarded to another machine.
+ * <p>A tenant's address counts as unknown if we reached the tenant through a local port. That port might be forwarded
+ * to another machine.
  *
- * @param claims the limits in the member's certificate; {@link Claims#UNLIMITED} if the member has the cluster secret,
- *     or if the cluster has no secret
- * @param address the connection's remote IP address, or empty if unknown. It is never IPv4-mapped and has no zone
+ * @param claims the restrictions in the member's certificate. {@link Claims#UNLIMITED} if the member knows the cluster
+ *     secret or the cluster is unsecured
+ * @param address the connection's remote IP address, or empty if unknown. The address is never IPv4-mapped and has no
+ *     zone
  * @param credential the credential with which the member joined
  */
 public record MemberFacts(Claims claims, Optional<InetAddress> address, CredentialRef credential) {
@@ -31,7 +32,7 @@ public record MemberFacts(Claims claims, Optional<InetAddress> address, Credenti
         return new MemberFacts(claims, other, credential);
     }
 
-    /** Returns these facts, taking the address from {@code others} if it is unknown here. */
+    /** Returns a copy in which a missing address is filled in from {@code others}. */
     public MemberFacts orAddressOf(MemberFacts others) {
         return address.isPresent() || others.address.isEmpty() ? this : at(others.address);
     }

@@ -9,12 +9,12 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * The problems on a member's machine, as reported to the load balancers. All text is sanitized and truncated on
- * construction.
+ * The problems that a member reports to the load balancers. The constructor sanitizes and truncates all text.
  *
- * @param problems the complete list of problems
- * @param targets the directories and sockets that the member serves itself, keyed by port
- * @param engineOutage whether the member's container engine is not responding, so that some containers may be unknown
+ * @param problems all problems on the member's machine
+ * @param targets the directory or socket behind each port that the member serves itself
+ * @param engineOutage whether the container engine is unresponsive. If so, the member may not know about all its
+ *     containers
  */
 public record MemberProblems(List<Entry> problems, Map<Integer, String> targets, boolean engineOutage) {
     public static final int MAX_PROBLEMS = 20;
@@ -27,7 +27,7 @@ public record MemberProblems(List<Entry> problems, Map<Integer, String> targets,
     /** Maximum length of a problem code or an argument name. */
     private static final int MAX_CODE_CHARS = 40;
 
-    /** Maximum length of a problem's kind, name and endpoint, and of the path of a served directory or socket. */
+    /** Maximum length of an object kind, object name, endpoint name or path in a report. */
     public static final int MAX_NAME_CHARS = 200;
 
     public static final MemberProblems NONE = new MemberProblems(List.of(), Map.of(), false);
@@ -37,9 +37,8 @@ public record MemberProblems(List<Entry> problems, Map<Integer, String> targets,
      *
      * @param kind the type of the affected object, such as {@code application}
      * @param name the name of the affected object; may be empty
-     * @param endpoint the {@link Application#endpointName} if the problem is that nothing listens at that endpoint;
-     *     otherwise empty
-     * @param error whether clients get errors or something is exposed
+     * @param endpoint the name of the endpoint that is not listening; empty for other kinds of problem
+     * @param error whether the problem causes failed requests or a security exposure
      */
     public record Entry(
             String code,

@@ -14,11 +14,10 @@ public interface Membership extends MessageSender, AutoCloseable {
     boolean joined();
 
     /**
-     * Explains why this member, which sees no others, may be cut off from its cluster rather than really alone. For
-     * example, a seed address does not answer, or the seeds have not been read yet. The result is meaningless while
-     * other members are in the view. Does not block.
+     * Checks whether this member seems to be cut off from its cluster. For example, a seed address may not be
+     * answering. Call this only while the view has no other members. Does not block.
      *
-     * @return a one-line message for the operator, or empty if no seed can belong to another member of this cluster
+     * @return a one-line explanation for the operator, or empty if the seeds show that there are no other members
      */
     Optional<ClusterProblem> whyIsolated();
 
@@ -28,19 +27,19 @@ public interface Membership extends MessageSender, AutoCloseable {
     }
 
     /**
-     * Runs a task once {@link #joined} is true. If it already is, the task runs immediately. Otherwise it runs on a
-     * membership thread and must not block for long.
+     * Runs a task as soon as this member is in a cluster. If the member has already joined, the task runs immediately.
+     * Otherwise the task runs on a membership thread and must not block for long.
      */
     void whenJoined(Runnable task);
 
     /**
-     * Announces this member's applications to all other load balancers, without blocking. Applications that violate the
-     * constraints of {@link Application} are omitted and reported through {@link MembershipEvents#problemFound}.
+     * Announces this member's applications to the load balancers. Does not block. Invalid applications are omitted and
+     * reported through {@link MembershipEvents#problemFound}.
      *
-     * <p>A changed announcement that reuses the previous revision is given the next revision. An announcement with a
-     * lower revision is ignored as outdated.
+     * <p>If the content has changed but the revision number has not, the number is incremented automatically. If the
+     * number has decreased, the announcement is ignored.
      *
-     * <p>A load balancer must announce once even if it has no applications, because its peers wait for the
+     * <p>A load balancer must call this once even if it has no applications, because its peers wait for the
      * announcement.
      */
     void announce(Announcement announcement);
@@ -57,15 +56,16 @@ public interface Membership extends MessageSender, AutoCloseable {
     void report(String backendId, List<String> problems);
 
     /**
-     * Sends this backend's load, health and drain state to all current and future load balancers, including this member
-     * if it is one. Does not block. Load changes are sent at most once a second. Other changes are sent immediately, up
-     * to four times a second.
+     * Sends this backend's load, health and drain state to all current and future load balancers. If this member is
+     * also a load balancer, it gets the report too. Does not block.
+     *
+     * <p>Changes in load are sent at most once a second. Other changes are sent immediately, up to four times a second.
      */
     void condition(BackendCondition condition);
 
     /**
-     * Reports this machine's problems to all load balancers, including this member if it is one. Only changes are sent.
-     * Does not block.
+     * Reports this machine's problems to all load balancers. A load balancer also receives its own report. Only changes
+     * are sent. Does not block.
      */
     void problems(MemberProblems problems);
 
@@ -79,23 +79,22 @@ public interface Membership extends MessageSender, AutoCloseable {
     void progress(String backendId, DrainProgress progress);
 
     /**
-     * Asks a load balancer, possibly this member, how it handles an application. Does not block. The response arrives
-     * through {@link MembershipEvents#placed}, but either message may be lost.
+     * Asks a load balancer about an application. A load balancer may also ask itself. Does not block. The response
+     * arrives through {@link MembershipEvents#placed}. Delivery is not guaranteed in either direction.
      */
     void inquire(String loadBalancerId, Inquiry inquiry);
 
     /**
-     * Responds to {@link MembershipEvents#inquired}, without blocking. The lists in the response are truncated as in a
-     * {@link #report}.
+     * Answers an inquiry received through {@link MembershipEvents#inquired}. Long lists in the answer are truncated.
+     * Does not block.
      */
     void answer(String memberId, Placement placement);
 
     /**
-     * Returns the seed address through which this member is connected to {@code other}. It may differ from {@link
-     * Member#address}, for example on a dual-stack host.
+     * Returns the address at which another member was actually reached. On a dual-stack host, for example, it may
+     * differ from {@link Member#address}.
      *
-     * <p>Returns empty if the connection's remote address is not a seed. Such an address might belong to a relay rather
-     * than to {@code other}.
+     * <p>Only addresses from the seed list are returned, because any other address might belong to a relay.
      */
     default Optional<InetAddress> seedAddress(Member other) {
         return Optional.empty();
@@ -109,12 +108,12 @@ public interface Membership extends MessageSender, AutoCloseable {
         return Optional.empty();
     }
 
-    /** Returns the cluster port's credential operations, or empty in a cluster without a secret. */
+    /** Returns the interface for managing credentials on the cluster port, or empty if the cluster has no secret. */
     default Optional<TrustPort> trust() {
         return Optional.empty();
     }
 
-    /** Returns the threads that this member needs to stay in the cluster, for a watchdog to monitor. */
+    /** Returns the threads that keep this member in the cluster, so that a watchdog can monitor them. */
     default List<Executor> threads() {
         return List.of();
     }

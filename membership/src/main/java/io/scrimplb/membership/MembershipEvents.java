@@ -7,16 +7,20 @@ import java.util.List;
  * block.
  */
 public interface MembershipEvents {
-    /** Called when a member joins or leaves, a suspicion begins or ends, or partitions merge. */
+    /**
+     * Called when a member joins or leaves, or when partitions merge. Also called when the set of unresponsive members
+     * changes.
+     */
     default void viewChanged(ClusterView view) {}
 
     /**
-     * Called when another member's applications, permissions or address have changed. The member is in the view, but
-     * its announcement may have been relayed by another load balancer.
+     * Called when another member's applications, permissions or address have changed. The member is in the current
+     * cluster view.
      *
-     * @param announcement the announcement as the backend sent it, not yet checked against the backend's permissions
-     * @param facts the permissions and address taken from the member's connection. In contrast, {@link
-     *     Member#address()} is self-reported
+     * @param announcement the member's applications, possibly relayed by a load balancer. They have not been checked
+     *     against the member's permissions
+     * @param facts the member's verified permissions and source address. By contrast, {@link Member#address()} is
+     *     unverified
      */
     default void announced(Member member, Announcement announcement, MemberFacts facts) {}
 
@@ -36,14 +40,14 @@ public interface MembershipEvents {
     default void reported(Member loadBalancer, List<String> problems) {}
 
     /**
-     * Called when a backend reports its condition, which a busy backend does about once a second.
+     * Called when a backend reports its load, health and drain state. A busy backend reports about once a second.
      *
-     * @param backend a member of the current view, whose announcement may not have arrived yet
+     * @param backend a current cluster member. Its applications may not be known yet
      */
     default void conditionChanged(Member backend, BackendCondition condition) {}
 
     /**
-     * Called when a load balancer responds to a {@link DrainRequest} of this backend, not necessarily the latest
+     * Called when a load balancer responds to this backend's {@link DrainRequest}. The response may be for an outdated
      * request.
      *
      * @param loadBalancer the sender, an authenticated load balancer in the current view
@@ -69,8 +73,8 @@ public interface MembershipEvents {
     default void problemFound(ClusterProblem problem) {}
 
     /**
-     * Called with a reason why this member cannot find its cluster or some of the other members. Each reason is
-     * reported once, and applies until the missing members appear in the view.
+     * Called when this member cannot find its cluster, or can find only part of it. Each problem is reported once, and
+     * remains valid until the missing members have joined the view.
      */
     default void notFound(ClusterProblem problem) {
         problemFound(problem);

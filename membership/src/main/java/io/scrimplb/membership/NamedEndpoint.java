@@ -8,20 +8,18 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An endpoint that is a container or has its own address, as opposed to a plain port on the backend.
+ * An endpoint that is more than a port on the backend: either a container or a configured address.
  *
- * @param name a display name that is unique within the application: the configured address or the container name. 1 to
- *     {@link #MAX_NAME_CHARS} letters, digits or {@code . _ - : [ ]}
- * @param host an IP address, or null for the backend's address. In the configuration it may also be a host name
- * @param network the only network in which the address is meaningful, as with containers; null if the address is valid
+ * @param name the container name or configured address, for display. Unique within the application; 1 to {@link
+ *     #MAX_NAME_CHARS} letters, digits or {@code . _ - : [ ]}
+ * @param host an IP address, or null for the backend's address. The configuration also allows a host name
+ * @param network the network to which the address is local, such as a container network; null if the address is valid
  *     everywhere
- * @param createdMillis the container's creation time in epoch milliseconds by the backend's clock; 0 if the endpoint is
- *     not a container
- * @param observedMillis the creation time by the clock of the receiving load balancer; 0 if unknown
- * @param wasNew whether the container was created shortly before it was announced, which makes {@code observedMillis}
- *     reliable
- * @param closed whether the application is only a {@linkplain Application#closed placeholder} for routes that must stay
- *     closed
+ * @param createdMillis when the container was created, in epoch milliseconds on the backend's clock; 0 if the endpoint
+ *     is not a container
+ * @param observedMillis the same moment on the load balancer's clock; 0 if unknown
+ * @param wasNew whether the container was announced soon after its creation. If so, {@code observedMillis} is reliable
+ * @param closed whether the application is only a {@linkplain Application#closed placeholder} that blocks its routes
  */
 public record NamedEndpoint(
         String name,
@@ -34,8 +32,8 @@ public record NamedEndpoint(
     public static final int MAX_NAME_CHARS = 100;
 
     /**
-     * A container counts as new up to this age. Only the age of a new container is trusted: over a longer time, the
-     * backend's clock may have been changed, or may have stopped while the machine was off.
+     * A container counts as new up to this age. We trust only the creation times of new containers, because over a
+     * longer period the backend's clock may have been changed or paused.
      */
     private static final Duration MAX_NEW_AGE = Duration.ofMinutes(10);
 

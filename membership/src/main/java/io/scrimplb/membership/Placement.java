@@ -3,15 +3,15 @@ package io.scrimplb.membership;
 import java.util.List;
 
 /**
- * A load balancer's answer to {@link Membership#inquire}. It says whether an application is served, or what adding or
- * removing it would do.
+ * A load balancer's answer to {@link Membership#inquire}. It gives an application's status, or previews the effects of
+ * adding or removing the application.
  *
  * @param number the number of the inquiry
- * @param urls the URLs at which clients reach the application; empty unless it is served
- * @param notes one-line reasons for a rejection, and other notes for the user
- * @param takesAway one line for each thing that clients would lose through the change
- * @param letsIn whether a removal would hand the traffic to endpoints with different access filters, which are excluded
- *     for now
+ * @param urls the application's URLs; empty unless the application is being served
+ * @param notes one-line notes for the user, including any reasons for a rejection
+ * @param takesAway one-line warnings about how the change would affect clients
+ * @param letsIn whether a removal would unblock endpoints. Endpoints are blocked if their access filters differ from
+ *     the application's
  */
 public record Placement(
         long number, State state, List<String> urls, List<String> notes, List<String> takesAway, boolean letsIn) {
@@ -19,7 +19,10 @@ public record Placement(
     public enum State {
         /** The application has no conflicts but is not served yet. */
         FREE,
-        /** There are no conflicts, but clients would lose something through the change, so the user must confirm it. */
+        /**
+         * The change has no conflicts, but needs the user's confirmation because of the effects listed in {@code
+         * takesAway}.
+         */
         TO_CONFIRM,
         SERVED,
         REFUSED
@@ -31,7 +34,7 @@ public record Placement(
         takesAway = List.copyOf(takesAway);
     }
 
-    /** Creates an answer for a change through which clients lose nothing. */
+    /** Creates a placement with no effects for the user to confirm. */
     public Placement(long number, State state, List<String> urls, List<String> notes) {
         this(number, state, urls, notes, List.of(), false);
     }

@@ -1,10 +1,10 @@
 package io.scrimplb.membership;
 
 /**
- * A range of ports.
+ * An inclusive range of ports.
  *
- * @param first 1 to 65535
- * @param last {@code first} to 65535
+ * @param first the lowest port, at least 1
+ * @param last the highest port, at most 65535
  */
 public record PortRange(int first, int last) {
     private static final int MAX_PORT = 65_535;

@@ -9,8 +9,8 @@ import java.util.function.BiFunction;
 import java.util.function.Consumer;
 
 /**
- * Lets machines request credentials through the cluster port, and reports which credentials peers have presented there.
- * Available only in a cluster with a secret. Thread-safe.
+ * The cluster's API for enrolling machines and inspecting peers' credentials. Available only if the cluster has a
+ * secret. Thread-safe.
  */
 public interface TrustPort {
     /**

@@ -13,15 +13,17 @@ public interface TunnelPort {
     /**
      * Starts accepting tunnels on a load balancer.
      *
-     * @param taker called with the authenticated {@link #holder} and the channel; must not block. The channel uses the
-     *     NIO transport, is not registered with an event loop, is not reading, and has only a TLS handler.
-     *     Authentication does not imply that the member is in the cluster or that its token is still valid
+     * <p>Each tunnel is handed over as an NIO channel that has only a TLS handler. The channel is not reading and is
+     * not registered with an event loop. The peer has been authenticated, but it might not be in the cluster, and its
+     * token might no longer be valid.
+     *
+     * @param taker called with the peer's id (see {@link #holder}) and the channel; must not block
      */
     void accept(BiConsumer<String, Channel> taker);
 
     /**
-     * Returns the id that identifies {@code member} on its tunnel connections. This is the member id with the role bit
-     * (the first bit) cleared, because a tunnel's handshake proves only the member's key.
+     * Returns a member's ID for use on tunnel connections. The first bit of a member ID encodes the role. Tunnel
+     * handshakes do not verify roles, so that bit is cleared.
      */
     static String holder(Member member) {
         if (member.role() == Role.BACKEND) {
@@ -37,6 +39,9 @@ public interface TunnelPort {
      */
     InetSocketAddress addressOf(Member loadBalancer);
 
-    /** Adds TLS to a backend's channel before it connects. No data passes unless the peer has the cluster secret. */
+    /**
+     * Adds TLS to a backend's unconnected channel. The load balancer must prove that it knows the cluster secret before
+     * any data is exchanged.
+     */
     void secure(Channel channel);
 }

@@ -1,6 +1,6 @@
 /**
- * Membership in the cluster: who the members are, and which applications the backends have. The types here are shared
- * by all other packages. {@code jgroups.JGroupsMembership} starts a member.
+ * The basic types that describe cluster members and their applications. To join a cluster, use {@code
+ * jgroups.JGroupsMembership}.
  */
 @NullMarked
 package io.scrimplb.membership;

@@ -45,8 +45,8 @@ final class BackgroundTrials implements VersionProbes {
     private static final int MAX_TRIALS = 100;
 
     /**
-     * How long to wait before probing an endpoint that is leaving requests unanswered. Most requests that are merely
-     * slow finish within this time, which makes the probe unnecessary.
+     * How long to wait before probing an endpoint that seems unresponsive. If the endpoint is merely slow, it usually
+     * responds during the wait, and no probe is needed.
      */
     private static final long WATCH_MILLIS = 500;
 
@@ -128,7 +128,7 @@ final class BackgroundTrials implements VersionProbes {
                 }
             });
         } catch (RuntimeException e) {
-            // An uncaught exception would stop the scans, and ejected endpoints would never be restored.
+            // Keep going. If the periodic scan stopped, ejected endpoints would never return to service.
             log.debug("could not probe endpoints", e);
         } catch (Error e) {
             FailFastLoops.escalate(e);
@@ -140,8 +140,8 @@ final class BackgroundTrials implements VersionProbes {
     }
 
     /**
-     * Schedules the next check of an endpoint that is leaving requests unanswered. The checks stop once it has no such
-     * requests or has been removed.
+     * Schedules the next check of an endpoint that has overdue requests. Checking stops when no requests are overdue or
+     * the endpoint has been removed.
      */
     private void watch(Upstream upstream, Endpoint endpoint) {
         if (!endpoint.state().retired() && !endpoint.state().health().stall().endWatch()) {
@@ -150,8 +150,8 @@ final class BackgroundTrials implements VersionProbes {
     }
 
     /**
-     * Sends a test request to an endpoint that is leaving client requests unanswered. A response shows that only those
-     * requests are slow, and that the application itself does not hang.
+     * Sends a test request to an endpoint with overdue responses. If the test is answered, the application is merely
+     * slow, not hung.
      */
     private void ask(Upstream before, Endpoint endpoint) {
         Upstream upstream = context.snapshot().upstreams().getOrDefault(before.name(), before);
@@ -200,8 +200,7 @@ final class BackgroundTrials implements VersionProbes {
 
     private void probe(Upstream upstream, Endpoint endpoint, Runnable answered) {
         if (endpoint.state().health().isHeld() || current.get().isUdp(upstream.name())) {
-            // A UDP endpoint cannot be probed, and neither can an endpoint whose application is paused or asleep.
-            // Assume that the endpoint is alive.
+            // We cannot probe UDP, paused or sleeping endpoints, so assume that they are alive.
             answered.run();
             return;
         }
@@ -242,9 +241,8 @@ final class BackgroundTrials implements VersionProbes {
 
     private void eject(Upstream upstream, Endpoint endpoint, EjectionReason reason) {
         EndpointHealth health = endpoint.state().health();
-        // Ejection is allowed only if enough endpoints remain to take the traffic. If this endpoint is unresponsive,
-        // the proxy can fail over to a standby version, so count the endpoints of all versions. Error responses cause
-        // no failover, so for those count only the active versions.
+        // Eject the endpoint only if enough others can take its traffic. Standby versions do not count when the reason
+        // is ERRORS, because errors do not trigger a failover.
         List<Endpoint> others = reason == EjectionReason.ERRORS ? upstream.admitted() : upstream.endpoints();
         List<EndpointHealth> all = others.stream()
                 .filter(one -> one.weight() > 0)
@@ -283,8 +281,8 @@ final class BackgroundTrials implements VersionProbes {
                 endpoint,
                 reason.unreachable() ? CONNECT : check(upstream),
                 reason == EjectionReason.ERRORS ? NO_SERVER_ERROR : ANY,
-                // Give HTTP probes the long timeout, so that a working endpoint does not stay ejected just because the
-                // probed page is slow. No client waits for the result.
+                // Use a long timeout for HTTP probes. Otherwise one slow page could keep a healthy endpoint ejected.
+                // Waiting is harmless, because no client is involved.
                 reason.unreachable() ? timeout(endpoint) : answerTimeout(),
                 result -> {
                     if (result.kind() == CheckResult.Kind.PASSED) {
@@ -296,15 +294,18 @@ final class BackgroundTrials implements VersionProbes {
                     } else {
                         ejection.trialFailed(loop.now());
                         if (result.kind() == CheckResult.Kind.REFUSED && !reason.unreachable()) {
-                            // A refused connection means that the application has exited. Record the refusal, so that
-                            // the restarted application must pass its health check before it gets requests.
+                            // The connection was refused, so the application has exited. Recording this ensures that
+                            // the application gets no requests after its restart until it passes a health check.
                             trials.failed(upstream, endpoint, Outcome.REFUSED, loop.now());
                         }
                     }
                 });
     }
 
-    /** Returns the application's health check if it has a path, otherwise a check of the home page. */
+    /**
+     * Returns the check to use for probes. Requests the application's health check path, or the home page if no path is
+     * configured.
+     */
     private static HealthCheckSpec check(Upstream upstream) {
         return upstream.commonCheck().filter(check -> check.path().isPresent()).orElse(HOME_PAGE);
     }

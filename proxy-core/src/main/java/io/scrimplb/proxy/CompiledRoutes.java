@@ -112,8 +112,8 @@ final class CompiledRoutes {
         for (String host : differentHosts(wanted, routes)) {
             hosts.put(host, new ArrayList<>(1));
         }
-        // Always recompile hosts that had invalid routes. Otherwise, a new host with the same routes could reuse their
-        // compiled form, from which the invalid routes are missing.
+        // Always recompile hosts that have invalid routes. Their compiled form is incomplete, so other hosts must not
+        // reuse it.
         problems.keySet().forEach(host -> hosts.computeIfAbsent(host, name -> new ArrayList<>(1)));
         Set<String> changedListeners = listenersOnlyOneHas(httpListeners);
         if (!changedUpstreams.isEmpty() || !changedListeners.isEmpty()) {

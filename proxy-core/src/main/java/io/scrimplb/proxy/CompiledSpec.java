@@ -49,11 +49,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A proxy configuration (a spec), validated and converted to the structures that serve requests. Invalid parts are left
- * out.
+ * A validated proxy configuration (spec), in the form used to serve requests. Invalid parts are left out.
  *
- * <p>Instances are immutable, so a failure to compile the next spec leaves the current one intact. Runtime state, such
- * as counters, is passed from each instance to the next for as long as its upstream or listener exists.
+ * <p>Instances are immutable, so a failed update cannot damage the current configuration. Each instance inherits
+ * runtime state, such as counters, from its predecessor.
  */
 final class CompiledSpec {
     /** The path prefix used for all TLS passthrough routes. */
@@ -94,10 +93,7 @@ final class CompiledSpec {
         this.problems = List.copyOf(problems);
     }
 
-    /**
-     * Returns a compiled spec with no listeners or routes. Specs derived from it sign their sticky session cookies with
-     * a well-known default key, so all proxies that use this default accept each other's cookies.
-     */
+    /** Returns an empty compiled spec. Specs derived from it sign sticky cookies with a publicly known default key. */
     static CompiledSpec empty(int loops, TlsContextFactory tlsContexts) {
         return empty(loops, tlsContexts, EndpointTokens.OPEN, List.of());
     }
@@ -269,8 +265,8 @@ final class CompiledSpec {
     }
 
     /**
-     * Makes the requests queued for a changed upstream look for an endpoint again, since the change may have added one.
-     * Must be called after this spec's snapshot has taken effect.
+     * Retries the queued requests of every changed upstream, because a new endpoint may now be available. Must be
+     * called after this spec's snapshot has taken effect.
      */
     void wakeWaiting() {
         for (String name : upstreams.changed()) {

@@ -43,9 +43,8 @@ final class CompiledUpstreams {
     private final Map<String, Upstream> byName;
 
     /**
-     * A cache that speeds up the test for unchanged upstreams, keyed by upstream name. When an update brings a new spec
-     * object that equals the compiled one, the new object is stored here. Later updates usually pass that same object
-     * again, so a reference comparison is enough.
+     * Caches the results of slow {@code equals} calls. Maps an upstream's name to a spec that is known to equal the
+     * compiled spec. Updates usually pass the same spec object again, so comparing references is enough.
      */
     private final Map<String, UpstreamSpec> equalSpecs;
 
@@ -150,8 +149,8 @@ final class CompiledUpstreams {
     }
 
     /**
-     * Returns the named upstream, which must exist. The special name {@link RouteSpec#NOBODY}, used by routes that
-     * always answer 404, yields a placeholder.
+     * Returns the named upstream, which must exist. For {@link RouteSpec#NOBODY}, returns the placeholder upstream of
+     * routes that always answer 404.
      */
     Upstream get(String name) {
         return name.equals(RouteSpec.NOBODY) ? Upstream.NOBODY : Objects.requireNonNull(byName.get(name));

@@ -20,9 +20,9 @@ import java.util.function.Consumer;
  */
 final class ListenerRoutes {
     /**
-     * An application's request counters, with a reference count that tells when to discard them.
+     * An application's request counters, which are kept while any host routes to the application.
      *
-     * @param hosts the number of hosts with a route to the application, at least 1
+     * @param hosts the number of such hosts, at least 1
      */
     private record Share(RequestCounters counters, int hosts) {}
 
@@ -86,12 +86,11 @@ final class ListenerRoutes {
     }
 
     /**
-     * Finds unchanged hosts whose compiled routes can be reused. For example, a domain added to an application usually
-     * has the same routes as the application's other domains.
+     * Finds already compiled routes that the changed hosts could reuse. For example, an application's new domain
+     * usually has the same routes as its existing domains. For speed, only hosts that share an upstream with a changed
+     * host are searched.
      *
-     * <p>To keep the search short, it covers only the upstreams that the changed hosts use.
-     *
-     * @return a map from a list of routes to an unchanged host that has exactly those routes
+     * @return unchanged host names, keyed by their routes
      */
     private Map<HostRoutes, String> models(
             Set<String> changed,
@@ -153,11 +152,10 @@ final class ListenerRoutes {
     }
 
     /**
-     * Returns the per-application counters after a route change. An application is added when it gets its first host,
-     * and dropped when it loses its last.
+     * Returns each application's request counters after a route change. Applications with no hosts left are dropped.
      *
-     * @param gained the change in each application's number of hosts, which may be negative
-     * @param routes the routes by application, which supply the counters of new applications
+     * @param gained how many hosts each application has gained; negative for a loss
+     * @param routes one route per application, which supplies the counters if the application is new
      */
     private Map<String, Share> shares(Map<String, Integer> gained, Map<String, Route> routes) {
         gained.values().removeIf(count -> count == 0);

@@ -7,18 +7,16 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a cluster member says about the current state of its own endpoints. A report takes effect without a new spec.
+ * A cluster member's report on its own endpoints. Reports take effect without reconfiguring the proxy.
  *
- * <p>The report refers to an upstream by its {@linkplain io.scrimplb.proxy.spec.UpstreamSpec#localName local name},
- * such as {@code blog}. To refer to a single endpoint, it appends the {@linkplain
- * io.scrimplb.proxy.spec.EndpointSpec#name endpoint name}, as in {@code blog/web1}.
+ * <p>An upstream is identified by its local name, such as {@code blog}. An endpoint is identified by upstream and
+ * endpoint name, such as {@code blog/web1}.
  *
- * @param leaving whether the member is about to leave, in which case its endpoints are used only as a last resort
- * @param draining the upstreams or endpoints for which the member wants no new requests
- * @param notReady the upstreams or endpoints that fail the member's own health checks
+ * @param leaving whether the member is about to leave. If so, its endpoints are used only as a last resort
+ * @param draining the upstreams or endpoints that should get no new requests
+ * @param notReady the upstreams or endpoints that are failing the member's health checks
  * @param load the load of the member's host, or null if unknown
- * @param holds for each upstream name, the reason why requests must wait, such as that the application is paused or
- *     asleep
+ * @param holds the state of each stopped upstream, such as paused or asleep
  */
 public record MemberReport(
         boolean leaving,

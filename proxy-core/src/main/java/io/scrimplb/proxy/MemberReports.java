@@ -51,8 +51,8 @@ public final class MemberReports {
     private final List<Endpoint> withdrawn = new ArrayList<>();
 
     /**
-     * The most recently applied spec, or null if there is none yet. It is updated together with {@link #withdrawn}, so
-     * that an endpoint being removed is always found in one of the two. Guarded by {@code this}.
+     * The most recently applied spec, or null if there is none yet. Guarded by {@code this}, and updated together with
+     * the {@code withdrawn} list.
      */
     private @Nullable CompiledSpec applied;
 
@@ -108,8 +108,8 @@ public final class MemberReports {
     }
 
     /**
-     * Applies each member's latest report to a new spec. Call this before the spec takes effect, or a request could
-     * reach a new endpoint that its member has already reported as draining.
+     * Applies each member's latest status report to a new spec. Call this before the spec takes effect. Otherwise,
+     * requests could reach a newly added endpoint that is already draining.
      */
     synchronized void applyTo(CompiledSpec next) {
         reports.forEach((member, report) -> apply(member, report, next));
@@ -123,23 +123,21 @@ public final class MemberReports {
     }
 
     /**
-     * Registers a listener that is told when a request is waiting for a sleeping application, so that it can have the
-     * application started.
+     * Registers a listener for waking up applications. It is called when a request is waiting for a sleeping
+     * application.
      *
-     * @param listener receives the name of the member that runs the application; runs on an event loop and must not
-     *     block
+     * @param listener receives the name of the application's member. Runs on an event loop and must not block
      */
     public void onSleeperWanted(Consumer<String> listener) {
         trials.onSleeperWanted(endpoint -> listener.accept(endpoint.key().member()));
     }
 
     /**
-     * Returns which of a member's endpoints receive traffic, and how many requests each has in flight. Call this after
-     * {@link #remainingWork} has completed, or requests that started just before the member's latest report may be
-     * missed.
+     * Returns the role and the in-flight requests of each endpoint of a member. Wait for {@link #remainingWork} to
+     * complete first, or requests that have only just started may be missed.
      *
-     * @param upstreams the upstreams of interest, by the unqualified names that the member uses
-     * @return the usage by the same names, omitting upstreams in which the member has no endpoint
+     * @param upstreams the unqualified names of the upstreams to include
+     * @return the usage by unqualified name, omitting upstreams in which the member has no endpoint
      */
     public synchronized Map<String, UpstreamUsage> usage(String member, Set<String> upstreams) {
         CompiledSpec spec = applied;
@@ -160,11 +158,10 @@ public final class MemberReports {
     }
 
     /**
-     * Tests whether the proxy can connect to a member's standby endpoints (those with weight 0). They get no regular
-     * traffic, so only a probe can show that they are reachable. Endpoints that have been reached before are skipped.
-     * The result appears later in {@link #usage}.
+     * Probes a member's standby endpoints (weight 0), since no regular traffic shows whether they work. Skips endpoints
+     * that have already accepted a connection. The results appear later in {@link #usage}.
      *
-     * @param upstreams the upstreams to probe, by the unqualified names that the member uses
+     * @param upstreams the unqualified names of the upstreams to probe
      */
     public void tryStandbys(String member, Set<String> upstreams) {
         current.get().endpointsOf(member).stream()
@@ -198,7 +195,7 @@ public final class MemberReports {
                 state.load(report.load());
             }
             if (!state.health().outOfService() && !state.health().hold().isWorthWaiting()) {
-                // The endpoint can take requests, so wake any that are queued for its application.
+                // The endpoint is available, so wake the application's queued requests.
                 spec.upstream(upstream).queue().wake(Integer.MAX_VALUE);
             }
         }
@@ -217,9 +214,8 @@ public final class MemberReports {
     }
 
     /**
-     * Counts the requests still in flight to the endpoints that a member is draining, or to all its endpoints if it is
-     * leaving. Once the result no longer lists a draining endpoint, that endpoint is idle and will get no more
-     * requests.
+     * Counts the requests in flight to a member's draining endpoints. If the member is leaving, all its endpoints are
+     * counted. A draining endpoint that is absent from the result is idle and will get no more requests.
      *
      * @param answer called once on an event loop, unless the proxy is closed first; must not block
      */
@@ -228,8 +224,8 @@ public final class MemberReports {
         // just before the drain began, without having counted that request yet.
         afterEachLoop(() -> {
             RemainingWork first = count(member);
-            // Confirm a count of zero by counting again. The first count can miss a request that is just reconnecting
-            // to the same endpoint.
+            // If the count is zero, count again. A request can be missed once while it is reconnecting to the same
+            // endpoint.
             afterEachLoop(() -> answer.accept(first.inFlight().isEmpty() ? count(member) : first));
         });
     }
@@ -281,10 +277,7 @@ public final class MemberReports {
         return new RemainingWork(inFlight, needed);
     }
 
-    /**
-     * Returns whether the upstream has a usable endpoint that does not belong to {@code member}, and so could do
-     * without that member.
-     */
+    /** Returns whether the upstream would still have a usable endpoint without {@code member}. */
     private static boolean hasOther(Upstream upstream, String member) {
         return upstream.endpoints().stream()
                 .anyMatch(other -> !other.key().member().equals(member)
@@ -294,12 +287,11 @@ public final class MemberReports {
     }
 
     /**
-     * The work that a cluster member has to finish before it can stop its draining endpoints.
+     * The work that remains on a member's draining endpoints.
      *
-     * @param inFlight the number of requests and sessions by upstream name. An endpoint that is drained individually
-     *     appears as {@code upstream/endpoint}. Counts of zero are omitted
-     * @param needed the upstreams that still send requests to the leaving member, because they have no other usable
-     *     endpoint
+     * @param inFlight the number of requests and sessions, omitting zeros. The key is an upstream name, or {@code
+     *     upstream/endpoint} if only one endpoint is draining
+     * @param needed the upstreams that still depend on this member because they have no other usable endpoint
      */
     public record RemainingWork(Map<String, Integer> inFlight, Set<String> needed) {
         public RemainingWork {

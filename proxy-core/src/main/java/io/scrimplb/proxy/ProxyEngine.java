@@ -113,8 +113,8 @@ public final class ProxyEngine implements ProxyServer {
     }
 
     /**
-     * Rotates the TLS ticket keys on a separate thread. The event loop must not wait for the lock, which {@link #apply}
-     * holds while binding sockets.
+     * Rotates the TLS ticket keys on a separate thread, to avoid blocking the event loop. Rotation needs this object's
+     * lock, which {@link #apply} holds while binding sockets.
      */
     private void rotateTicketKeys() {
         try {
@@ -148,8 +148,8 @@ public final class ProxyEngine implements ProxyServer {
         List<SpecProblem> problems = new ArrayList<>(next.problems());
         ProxyTrust trust = CompiledSpec.trust(wanted, problems);
 
-        // Work out which listeners can keep their socket. A listener whose address or type has changed needs a new one.
-        // If it moves to a different port, the old socket keeps serving until the new one is open.
+        // A listener keeps its socket unless its address or type has changed. When a listener moves to another port,
+        // the old socket keeps serving until the new socket is open.
         Map<ListenerHandle, ListenerSpec> handles = new HashMap<>();
         Map<ListenerSpec, ListenerHandle> opening = new LinkedHashMap<>();
         Set<String> staying = new HashSet<>();
@@ -174,14 +174,13 @@ public final class ProxyEngine implements ProxyServer {
 
         List<ServerCertificate> removed = compiled.tls().removed(next.tls());
         Snapshot snapshot = next.snapshot(handles, trust, leaving(handles.keySet()));
-        // The order matters. Set 'compiled' first, so that member reports arriving now apply to the new endpoints. Then
-        // apply the earlier reports. Only then let requests use the new snapshot, or they could reach a draining
-        // endpoint.
+        // Apply the members' status reports before publishing the snapshot, or requests could reach a draining
+        // endpoint. Set 'compiled' first, so that a concurrent report is not missed.
         compiled = next;
         members.applyTo(next);
         if (current.getAndSet(snapshot).certificates().hasChallenges()) {
-            // While a certificate challenge is pending, even banned clients may connect. That was the case under the
-            // previous configuration, so disconnect any that got in.
+            // Bans do not keep clients from connecting while a certificate challenge is pending. Disconnect any banned
+            // clients that got in this way.
             bannedConnections.disconnect();
         }
         rates().use(next.rateLimits());
@@ -208,10 +207,10 @@ public final class ProxyEngine implements ProxyServer {
     }
 
     /**
-     * Finds the listeners that the new spec no longer has, but that may still have connections. Each is mapped to the
-     * outgoing snapshot, so that those connections keep their routes.
+     * Finds removed listeners that may still have open connections. These connections keep using their old routes.
      *
      * @param staying the listeners of the new spec
+     * @return a map from each such listener to the previous snapshot
      */
     private Map<ListenerHandle, Snapshot> leaving(Set<ListenerHandle> staying) {
         Snapshot before = context.snapshot();
@@ -227,8 +226,8 @@ public final class ProxyEngine implements ProxyServer {
     }
 
     /**
-     * Chooses the settings for a listener's old socket while the listener moves to another port. The new settings
-     * apply, unless they are for a different type of listener, such as TCP instead of HTTP.
+     * Returns the settings for the old socket of a listener that is moving to another port. The old socket uses the new
+     * settings unless the listener type has changed, for example from HTTP to TCP.
      */
     private static ListenerSpec asOpened(ListenerSpec wanted, ListenerSpec open) {
         return wanted.getClass() == open.getClass() ? wanted : open;
@@ -361,7 +360,7 @@ public final class ProxyEngine implements ProxyServer {
     }
 
     /**
-     * Decides where to deliver a stream that a parent load balancer has opened through its tunnel to this proxy.
+     * Returns the destination for a tunnel stream from a parent load balancer.
      *
      * @param target the host and port that the parent asked for
      */
@@ -389,7 +388,7 @@ public final class ProxyEngine implements ProxyServer {
     }
 
     /**
-     * Prevents listeners opened after this call from accepting connections until {@link #accept} is called. Used at
+     * Makes new listeners start in a paused state. They accept no connections until {@link #accept} is called. Used at
      * startup, while the routes are still unknown.
      */
     public synchronized void pauseAccepting() {
@@ -402,12 +401,11 @@ public final class ProxyEngine implements ProxyServer {
     }
 
     /**
-     * Sets the time until which the routes count as up to date. After that time, new requests and TCP sessions wait
-     * until this method is called with a later one. By default, routes never expire.
+     * Sets the time at which the routes expire. After that time, new requests and TCP sessions must wait. By default,
+     * routes never expire.
      *
-     * <p>This protects against a long pause of the process. The caller normally extends the time periodically, but
-     * cannot do so during a pause. When the process resumes, requests therefore wait instead of following outdated
-     * routes.
+     * <p>Expiry keeps the proxy from using outdated routes after a long pause of the process. Call this method
+     * periodically to keep the routes valid.
      *
      * @param nanos the expiry time, as a {@link System#nanoTime()} value
      */

@@ -71,8 +71,8 @@ public record ProxyOptions(
     }
 
     /**
-     * Returns the socket APIs to try, in order. Falling back from one to the next logs a warning, so {@code AUTO} lists
-     * epoll only if it is available.
+     * Returns the socket APIs to try, in order. In {@code AUTO} mode, epoll is omitted when unavailable, to avoid a
+     * needless warning.
      */
     List<SocketApi> socketApis() {
         return switch (transport) {
@@ -84,8 +84,8 @@ public record ProxyOptions(
     }
 
     /**
-     * Returns the TLS libraries to try, in order. Falling back from one to the next logs a warning, so {@code AUTO}
-     * lists OpenSSL only on supported platforms.
+     * Returns the TLS libraries to try, in order. In {@code AUTO} mode, OpenSSL is omitted on unsupported platforms, to
+     * avoid a needless warning.
      */
     List<TlsLibrary> tlsLibraries() {
         return switch (tlsEngine) {

@@ -54,9 +54,8 @@ public final class SocketHandover {
     }
 
     /**
-     * Starts a handover by returning the file descriptors of all listening sockets, for the caller to pass to the new
-     * process. The sockets are marked as shared, so that closing a listener here leaves its socket working in that
-     * process.
+     * Starts a handover. Returns the file descriptors of all listening sockets, which the caller must send to the new
+     * process. From now on, closing a listener in this process does not affect the new process.
      */
     public Map<ListenAddress, List<Integer>> offer() {
         synchronized (lock) {
@@ -70,8 +69,8 @@ public final class SocketHandover {
     }
 
     /**
-     * Stops accepting TCP connections for a while, to leave them to the proxy that is taking over. The kernel queues
-     * them until that proxy accepts them. Call this after {@link #offer}.
+     * Temporarily stops accepting TCP connections. The kernel queues incoming connections until the new proxy accepts
+     * them. Call this after {@link #offer}.
      *
      * @param limit the time after which this proxy resumes accepting connections
      */
@@ -86,8 +85,8 @@ public final class SocketHandover {
     }
 
     /**
-     * Records that another process also uses the listening sockets at the given addresses, and that all other sockets
-     * belong to this proxy alone.
+     * Marks the listening sockets at the given addresses as shared with another process. All other sockets are marked
+     * as not shared.
      */
     public void shareOnly(Set<ListenAddress> addresses) {
         synchronized (lock) {
@@ -109,8 +108,8 @@ public final class SocketHandover {
     }
 
     /**
-     * Returns whether any UDP port forwards to a tunnel that is not open yet. If so, the new proxy should wait before
-     * taking over the UDP ports, because it could not deliver their datagrams.
+     * Returns whether any UDP port is still waiting for its tunnel to open. A new proxy should not take over the UDP
+     * ports until this returns false, or datagrams would be lost.
      */
     public boolean lacksTunnel() {
         synchronized (lock) {
@@ -171,8 +170,9 @@ public final class SocketHandover {
     /**
      * Starts reading the UDP ports, continuing where the previous proxy stopped.
      *
-     * @param before the result of the previous proxy's {@link #handOver}, with duplicates of its file descriptors. Pass
-     *     an empty map if that proxy has died, or to resume this proxy's own ports after a failed handover
+     * @param before the state from {@link #handOver} in the previous proxy. The file descriptors in it must be
+     *     duplicates. Pass an empty map if there is no state, because the previous proxy died or our own handover
+     *     failed
      */
     public void takeOver(Map<InetSocketAddress, DatagramState> before) {
         synchronized (lock) {

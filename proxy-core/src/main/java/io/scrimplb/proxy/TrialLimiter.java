@@ -1,9 +1,8 @@
 package io.scrimplb.proxy;
 
 /**
- * Limits how many failed endpoints are probed in one pass (a scan) over all of them. When a scan reaches the limit, the
- * next scan continues from that point. If every scan started at the top, a few hundred dead endpoints could keep the
- * rest from ever being probed. Not thread-safe.
+ * Limits the number of probes per scan, where a scan is one pass over the failed endpoints. Each scan resumes where the
+ * previous scan hit the limit, so every endpoint is eventually probed. Not thread-safe.
  */
 final class TrialLimiter {
     private final int most;

@@ -43,8 +43,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class UpstreamCompiler {
     /**
-     * A new endpoint's traffic is ramped up gradually only if at least this many other endpoints are working. A lone
-     * endpoint may be overloaded, so a second one gets its full share at once.
+     * Minimum number of working endpoints required for slow start. If only one endpoint is working, it may be
+     * overloaded, so a new endpoint gets full traffic at once.
      */
     private static final int OTHERS_FOR_SLOW_START = 2;
 
@@ -97,8 +97,8 @@ final class UpstreamCompiler {
         // counters.
         Map<String, EndpointCounters> counters = new HashMap<>();
         if (before != null) {
-            // An endpoint's state includes its pooled connections, so keep it only if the connection settings are
-            // unchanged. The counters are always kept.
+            // Discard the endpoints' state if the connection settings have changed, because the state includes pooled
+            // connections. Always keep the counters.
             boolean same = before.connection().equals(wanted.connection());
             for (Endpoint endpoint : before.endpoints()) {
                 if (same) {
@@ -176,11 +176,10 @@ final class UpstreamCompiler {
     }
 
     /**
-     * Returns the schedule for gradually increasing the traffic to newly added endpoints, or null if they get their
-     * full share at once.
+     * Returns the ramp-up schedule for newly added endpoints, or null to give them full traffic at once.
      *
-     * <p>An upstream that is itself new gets no ramp-up. Either all its endpoints have just started, or the proxy has,
-     * and cannot tell which of them are new.
+     * <p>There is no ramp-up while the upstream itself is new, for example after a proxy restart. All its endpoints
+     * then look equally new.
      */
     private static @Nullable SlowStart slowStart(UpstreamSpec wanted, @Nullable Upstream before, long now) {
         long length = wanted.health().slowStart().toNanos();

@@ -22,8 +22,8 @@ public record UpstreamUsage(String upstream, int waiting, long activity, List<Of
     }
 
     /**
-     * Whether an endpoint is meant to receive new requests and, if not, why. Pausing the application or putting it to
-     * sleep does not change the role.
+     * Tells whether an endpoint should receive new requests. The role stays the same while the application is paused or
+     * asleep.
      */
     public enum Role {
         SERVING,
@@ -59,8 +59,7 @@ public record UpstreamUsage(String upstream, int waiting, long activity, List<Of
             activity += endpoint.state().counters().begun()
                     + endpoint.state().counters().ended();
         }
-        // A removed endpoint can still get requests until the new spec has taken effect, which sets its retired flag.
-        // Report it as serving until then.
+        // A removed endpoint keeps serving requests until the new spec takes effect and marks it as retired.
         withdrawn.forEach(
                 endpoint -> all.add(of(endpoint, endpoint.state().retired() ? Role.WITHDRAWN : Role.SERVING)));
         boolean inService =

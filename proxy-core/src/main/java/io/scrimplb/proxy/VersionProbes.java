@@ -6,8 +6,8 @@ package io.scrimplb.proxy;
  */
 public interface VersionProbes {
     /**
-     * Registers a listener that is told when failures cause an endpoint to be taken out of use. Only endpoints that
-     * state an application version are reported.
+     * Registers a listener for the ejection of failing endpoints. Endpoints without an application version are not
+     * reported.
      *
      * @param listener called on an event loop; must not block
      */

@@ -9,10 +9,7 @@ import java.time.Duration;
  * @param jitter the maximum random deviation from the period, from 0 to {@code period}
  */
 public record PushSchedule(Duration period, Duration jitter) {
-    /**
-     * A load balancer's address is removed from the seed store if that load balancer has not published it for this many
-     * periods.
-     */
+    /** The lifetime of a published address, as a multiple of the publishing interval. */
     public static final int PRUNE_PERIODS = 10;
 
     /**

@@ -5,11 +5,11 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The address of a member through which others can join the cluster.
+ * An address to contact in order to join the cluster.
  *
- * @param address an IPv4 or IPv6 address, without brackets, or a host name
- * @param port cluster port, 1 to 65535
- * @param updated when its owner last published it; null if the source does not say
+ * @param address a host name or an IP address, without brackets
+ * @param port the cluster port, from 1 to 65535
+ * @param updated when the address was last published, or null if unknown
  */
 public record Seed(String address, int port, @Nullable Instant updated) {
     /** The default cluster port. */
@@ -74,7 +74,8 @@ public record Seed(String address, int port, @Nullable Instant updated) {
     }
 
     /**
-     * Returns whether both seeds have the same address and port, ignoring differences in notation and {@code updated}.
+     * Returns whether both seeds have the same address and port. Different spellings of an address count as equal, and
+     * timestamps are ignored.
      */
     public boolean sameMember(Seed other) {
         return port == other.port && member().equals(other.member());

@@ -1,6 +1,6 @@
 package io.scrimplb.seed;
 
-/** A provider's type or {@code provider-config} is invalid. The message names the key, if one is at fault. */
+/** Thrown if a seed provider is misconfigured. Where possible, the message names the invalid setting. */
 public final class SeedConfigException extends Exception {
     private static final long serialVersionUID = 1;
 

@@ -1,8 +1,8 @@
 package io.scrimplb.seed;
 
 /**
- * Thrown if the stored seed list cannot be parsed. The exception carries the stored object's version, such as its ETag,
- * which a conditional write needs in order to replace the object.
+ * Thrown if the stored seed list cannot be parsed. Includes the list's version, such as an ETag, so that the caller can
+ * overwrite the corrupt list.
  */
 public final class SeedCorruptException extends SeedException {
     private static final long serialVersionUID = 1;

@@ -17,15 +17,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Publishes a load balancer's address to a store at startup and then periodically. Each push reads the seed object,
- * merges in the address and writes the object back. A write conflict is retried almost immediately. Other errors are
- * retried with exponential backoff, from 1 s up to the period.
+ * Publishes a load balancer's address to a seed store, at startup and then periodically. A <em>push</em> reads the seed
+ * list, adds the address and writes the list back. Write conflicts are retried almost immediately, and other errors
+ * with exponential backoff.
  *
- * <p>Many S3-compatible stores do not reliably detect write conflicts, so another writer can erase the address. The
- * first push, and any push after a problem, is therefore verified by reading the object back.
- *
- * <p>If the address is missing, the push is repeated up to {@link #MAX_REPEATS} times. Beyond that, the cause is more
- * likely a stale cache or a store that drops writes.
+ * <p>Many S3-compatible stores miss write conflicts, so another writer can erase the address. To detect this, the
+ * publisher rereads the list after the first push and after any problem. If the address is missing, the push is
+ * repeated up to {@link #MAX_REPEATS} times.
  *
  * <p>All work runs on the publisher's own daemon thread. {@link #status} may be called from any thread.
  */
@@ -34,25 +32,22 @@ public final class SeedPublisher implements AutoCloseable {
     public static final Duration WITHDRAW_LIMIT = Duration.ofSeconds(2);
 
     /**
-     * How often to try writing the seed list when other load balancers keep changing it at the same time. This is
-     * enough for a dozen load balancers that start together.
+     * Maximum number of attempts to write the seed list. An attempt can fail when another load balancer writes at the
+     * same time. The limit is high enough for a dozen load balancers to start together.
      */
     static final int MAX_ATTEMPTS = 12;
 
     /**
-     * After a write conflict, the retry waits for a random time of up to this value multiplied by the number of
-     * conflicts so far.
+     * The backoff step for write conflicts. After n conflicts, the retry is delayed by a random time of up to n steps.
      */
     static final int CONFLICT_BACKOFF_MILLIS = 60;
 
-    /**
-     * Maximum number of times that the address is written again because it was missing when the store was read back.
-     */
+    /** Maximum number of times to republish the address immediately after finding it missing from the store. */
     static final int MAX_REPEATS = 3;
 
     /**
-     * How long to wait after publishing the address before checking that it is still in the store. The wait lets any
-     * competing write, which could erase the address, finish first. A random delay of up to the same length is added.
+     * Delay between publishing the address and verifying that it was not overwritten. This gives competing writes time
+     * to finish. Random jitter can double the delay.
      */
     private static final Duration CHECK_AFTER = Duration.ofMillis(500);
 
@@ -182,8 +177,9 @@ public final class SeedPublisher implements AutoCloseable {
     }
 
     /**
-     * Publishes this load balancer's address again once the time {@code left} has passed, or sooner if the address
-     * changes.
+     * Schedules the next publication of this load balancer's address. A change of address ends the wait early.
+     *
+     * @param left the remaining time to wait
      */
     private void rest(Duration left) {
         Duration look = own.pollInterval();
@@ -226,7 +222,7 @@ public final class SeedPublisher implements AutoCloseable {
         }
         if (wiped && !unseen && repeats < MAX_REPEATS) {
             repeats++;
-            // Pass attempt number 2, so that this write is verified too. A first attempt may skip the verification.
+            // Write the address again. Passing attempt number 2 ensures that the write is verified afterwards.
             time.timer().after(Duration.ZERO, () -> push(2));
             return;
         }
@@ -262,7 +258,7 @@ public final class SeedPublisher implements AutoCloseable {
         return CHECK_AFTER.plusMillis(time.random().nextInt((int) CHECK_AFTER.toMillis()));
     }
 
-    /** Reads the seed object. A corrupt one counts as empty, so that this push replaces it. */
+    /** Reads the stored seeds. Treats a corrupt document as empty, so that the next write replaces it. */
     private SeedSnapshot readOrReplace() throws SeedException {
         try {
             SeedSnapshot found = store.read();

@@ -31,7 +31,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Unknown fields and entries that cannot be read are kept when the object is written again.
  */
 public final class SeedSet {
-    /** Size limit of the object. 1,000 entries need about 80 KiB; the rest is room for unknown fields. */
+    /**
+     * Maximum size of the JSON document. A document with 1,000 seeds needs about 80 KiB, which leaves ample room for
+     * unknown fields.
+     */
     public static final int MAX_BYTES = 1 << 20;
 
     /** Maximum number of entries written. The least recently updated entries are dropped first. */
@@ -58,11 +61,11 @@ public final class SeedSet {
     }
 
     /**
-     * Reads a seed object. An empty or blank document counts as an object without seeds.
+     * Parses a seed document. A blank document yields an empty set.
      *
-     * @param version passed on to the exception
-     * @param location where the object comes from, for error messages
-     * @throws SeedCorruptException if the document is too large or not a seed object
+     * @param version the document's version, to include in an exception
+     * @param location the document's location, for error messages
+     * @throws SeedCorruptException if the document is too large or malformed
      */
     static SeedSet parse(byte[] json, SeedVersion version, String location) throws SeedCorruptException {
         if (json.length > MAX_BYTES) {
@@ -128,14 +131,11 @@ public final class SeedSet {
     }
 
     /**
-     * Returns a copy in which {@code own}, this load balancer's address, is listed with the timestamp {@code now}.
-     * Entries older than {@code pruneAfter} are removed.
+     * Returns a copy with this load balancer's entry added or refreshed. Entries older than {@code pruneAfter} are
+     * removed.
      *
-     * <p>An entry without a valid {@code updated} time is kept. It may belong to a live member that runs the original
-     * Scrimp LB, which writes no timestamps.
-     *
-     * <p>An {@code updated} time in the future is reset to {@code now}. Otherwise, an entry written with a wrong clock
-     * might not expire for years.
+     * <p>Entries without a valid timestamp are kept, because the original Scrimp LB writes no timestamps. Future
+     * timestamps are reset to the current time, so that a wrong clock cannot keep an entry alive for years.
      */
     public SeedSet merge(Seed own, Instant now, Duration pruneAfter) {
         ObjectNode merged = root.deepCopy();
@@ -158,7 +158,7 @@ public final class SeedSet {
             }
         }
         if (!renewed) {
-            // The port is a string because the original Scrimp LB writes and reads it as one.
+            // Store the port as a string, for compatibility with the original Scrimp LB.
             kept.addObject()
                     .put(ADDRESS, own.address())
                     .put(PORT, String.valueOf(own.port()))

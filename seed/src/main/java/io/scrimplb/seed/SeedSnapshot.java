@@ -13,10 +13,11 @@ public record SeedSnapshot(SeedSet seeds, SeedVersion version) {
     }
 
     /**
-     * Reads a seed object, as {@link SeedSet#parse} does.
+     * Parses a seed document; see {@link SeedSet#parse}.
      *
-     * @param location where the object comes from, for error messages
-     * @throws SeedCorruptException if it is not a seed object; it carries the version, so that a write can replace it
+     * @param location the document's location, for error messages
+     * @throws SeedCorruptException if the document is invalid. The exception includes the version needed to overwrite
+     *     it
      */
     public static SeedSnapshot parse(byte[] json, SeedVersion version, String location) throws SeedCorruptException {
         return new SeedSnapshot(SeedSet.parse(json, version, location), version);

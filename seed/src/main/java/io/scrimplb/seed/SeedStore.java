@@ -6,17 +6,17 @@ package io.scrimplb.seed;
  */
 public interface SeedStore {
     /**
-     * Reads the seed object.
+     * Reads the stored seeds.
      *
-     * @throws SeedCorruptException if there is an object but it is not a seed object; it may be overwritten
+     * @throws SeedCorruptException if the stored document is invalid; the caller may overwrite it
      * @throws SeedException if the store cannot be read
      */
     SeedSnapshot read() throws SeedException;
 
     /**
-     * Stores {@code seeds}, provided that the stored document still has the {@code version} that was read.
+     * Stores the seeds, unless the document has changed since it was read.
      *
-     * @throws SeedConflictException if another member changed it since it was read; nothing is written
+     * @throws SeedConflictException if the stored version differs from {@code version}; nothing is written
      * @throws SeedException if the store cannot be written
      */
     void write(SeedSet seeds, SeedVersion version) throws SeedException;

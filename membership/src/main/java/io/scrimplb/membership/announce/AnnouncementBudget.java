@@ -11,17 +11,13 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limits the heap that a load balancer uses to store announcements. For scale, ten applications with ten domains each
- * take 10 KiB. Not thread-safe.
+ * Limits the heap that a load balancer uses for announcements. Not thread-safe.
  *
- * <p>Each backend has a small allowance that other backends cannot use up. Anything beyond it comes from a shared
- * budget. Members with join tokens share one such budget, and members with the cluster secret share another.
+ * <p>Each backend has a small guaranteed allowance. Larger announcements draw on one of two shared budgets, depending
+ * on whether the backend has a join token or the cluster secret.
  */
 final class AnnouncementBudget {
-    /**
-     * The bytes of heap that each backend's announcement may always use. Anything above this comes from a budget shared
-     * with other backends.
-     */
+    /** Heap bytes guaranteed to each backend for its announcement. A larger announcement draws on a shared budget. */
     static final long OWN_BYTES = 16L * 1024;
     /** The heap budget shared by all members with join tokens, in bytes. */
     final long tokensBytes;

@@ -33,9 +33,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One member's side of the protocol by which backends tell load balancers about their applications. It reacts to
- * membership changes, messages and timers. It must be used by a single thread and fires events on that thread. Only the
- * counters are thread-safe.
+ * Runs the announcement protocol for one cluster member. Backends use this protocol to tell load balancers about
+ * applications.
+ *
+ * <p>All calls must come from a single thread, and events are fired on the same thread. Only the counters are
+ * thread-safe.
  */
 public final class AnnouncementExchange {
     /**
@@ -139,8 +141,8 @@ public final class AnnouncementExchange {
     }
 
     /**
-     * Returns whether this member may send its announcement yet. A restarting load balancer must wait until it has read
-     * its own applications. Otherwise it would announce an empty list, and its peers would stop serving them.
+     * Returns whether this member is ready to send its announcement. A load balancer must first load its own
+     * applications. Otherwise it would announce an empty list, and its peers would stop serving those applications.
      */
     private boolean speaks() {
         return view.self().role() == Role.BACKEND || !own.current().equals(Announcement.NONE);
@@ -175,10 +177,7 @@ public final class AnnouncementExchange {
         problems.set(next, now);
     }
 
-    /**
-     * Tells a member that is draining its applications how many requests this load balancer still has in flight to
-     * them.
-     */
+    /** Reports drain progress to a member, namely how many of this load balancer's requests are still in flight. */
     public void progress(String memberId, DrainProgress progress) {
         view.member(memberId).ifPresent(to -> deliver(to, new WireMessage.Progress(progress)));
     }
@@ -191,7 +190,7 @@ public final class AnnouncementExchange {
         view.member(loadBalancerId).ifPresent(to -> deliver(to, new WireMessage.Ask(inquiry)));
     }
 
-    /** Sends this load balancer's answer to a member that has asked about one of its applications. */
+    /** Answers a member's inquiry about an application. */
     public void answer(String memberId, Placement placement) {
         view.member(memberId).ifPresent(to -> deliver(to, new WireMessage.Answer(placement)));
     }
@@ -228,8 +227,8 @@ public final class AnnouncementExchange {
     }
 
     /**
-     * Sends a message to another load balancer. A backend cannot intercept the message: the roles in the view are
-     * authenticated, and the message is only sent over a connection authenticated with the recipient's id.
+     * Sends a message to another load balancer. The recipient's role and ID are both authenticated, so a backend cannot
+     * intercept the message.
      *
      * @throws IllegalArgumentException if the topic is malformed or the content is too long
      */
@@ -245,11 +244,11 @@ public final class AnnouncementExchange {
     }
 
     /**
-     * Tells a backend what is wrong with its applications. The report combines {@code problems} with any problems found
-     * when its announcement was received.
+     * Tells a backend what is wrong with its applications. The report also includes any problems that were found while
+     * receiving the backend's announcement.
      *
-     * @param problems the findings of this load balancer's registry; replaces the list from the previous call and may
-     *     be empty
+     * @param problems the problems found by this load balancer's registry, possibly none. Each call replaces the
+     *     previous list
      */
     public void report(String backendId, List<String> problems, long now) {
         if (view.member(backendId).filter(member -> !isSelf(member)).isPresent()) {
@@ -351,7 +350,7 @@ public final class AnnouncementExchange {
         return true;
     }
 
-    /** Handles a message that exceeds the size limit for members with a join token. */
+    /** Rejects an oversized message from a member that uses a join token. */
     public void tooLarge(String senderId, long now) {
         hostile.increment();
         if (isBackend(senderId)) {
@@ -373,8 +372,8 @@ public final class AnnouncementExchange {
     }
 
     /**
-     * Handles a message that was dropped because the receive queue was full. It may have been an announcement, so the
-     * sender will be asked for its announcement again.
+     * Handles a message that was dropped because the receive queue was full. The lost message may have been an
+     * announcement, so the sender will be asked to announce again.
      */
     public void dropped(String senderId, long now) {
         backends.messageDropped(senderId, now);
@@ -406,8 +405,8 @@ public final class AnnouncementExchange {
         } else if (message instanceof WireMessage.Query query) {
             if (speaks()) {
                 messages.send(sender, codec.encode(own.answer(query.known())));
-                // Repeat any drain request after the announcement. The load balancer will have discarded the request if
-                // it did not know this backend's applications yet.
+                // Resend any drain request. The load balancer will have discarded a request that arrived before our
+                // announcement.
                 condition.whileAsking().ifPresent(again -> messages.send(sender, codec.encode(again)));
             }
         } else if (message instanceof WireMessage.Condition told) {

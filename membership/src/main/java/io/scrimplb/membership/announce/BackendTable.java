@@ -27,8 +27,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds a load balancer's copy of each other member's announcement, and decides when to ask the member for it again.
- * Times are milliseconds from a monotonic clock. Not thread-safe.
+ * Stores the announcements that a load balancer has received, and decides when to request each one again. Times are
+ * milliseconds from a monotonic clock. Not thread-safe.
  */
 public final class BackendTable {
     /**
@@ -41,8 +41,8 @@ public final class BackendTable {
     /**
      * What this load balancer knows about a backend.
      *
-     * @param facts the backend's address, credential and permissions, taken from its connection rather than from its
-     *     messages. If it has not connected here yet, they come from the load balancer that relayed the announcement
+     * @param facts the backend's verified address, credential and permissions. If the backend has not connected to us
+     *     yet, a peer did the verification
      */
     public record Known(Announcement announcement, MemberFacts facts) {}
 
@@ -61,8 +61,8 @@ public final class BackendTable {
     static final long PAUSE_MILLIS = 250;
 
     /**
-     * How many changes to one backend's problems may be logged in quick succession. After that, one is logged every
-     * {@link #LOG_MILLIS}, so that a backend cannot flood the log.
+     * The burst limit for logging a backend's problems, which keeps a backend from flooding the log. After a burst, one
+     * message is logged every {@link #LOG_MILLIS}.
      */
     static final int LOG_BURST = 5;
 
@@ -135,7 +135,10 @@ public final class BackendTable {
         return leftOut;
     }
 
-    /** Arranges to ask a backend for its announcement soon, because a dropped message may have contained a new one. */
+    /**
+     * Schedules a request for a backend's current announcement. Called after dropping a message from that backend,
+     * because the message may have been an announcement.
+     */
     public void messageDropped(String id, long now) {
         Backend backend = backends.get(id);
         if (backend != null) {
@@ -144,8 +147,8 @@ public final class BackendTable {
     }
 
     /**
-     * Returns whether a backend's message is within the backend's rate limit. If not, the caller must drop the message.
-     * The message may have been an announcement, so the backend is asked for its announcement again later.
+     * Returns false if the backend has exceeded its rate limit, in which case the caller must drop the message. To make
+     * up for a dropped announcement, this method also schedules a query to the backend.
      */
     public boolean allowsMessage(String id, long now) {
         Backend backend = backends.get(id);
@@ -188,9 +191,8 @@ public final class BackendTable {
     }
 
     /**
-     * Returns those {@code names} that refer to one of {@code applications}, either by name ({@code blog}) or by
-     * endpoint ({@code blog/8081}). The result keeps no reference to the strings in {@code names}, so they can be
-     * garbage collected.
+     * Returns the names that refer to one of the given applications ({@code blog}) or to one of their endpoints ({@code
+     * blog/8081}). To save memory, the result does not retain the strings in {@code names}.
      */
     private static Set<String> among(List<Application> applications, Set<String> names) {
         return applications.stream()
@@ -231,8 +233,9 @@ public final class BackendTable {
     }
 
     /**
-     * Stores an announcement that a backend has sent itself, and returns whether anything changed. If there is not
-     * enough memory for it, the previous announcement stays in use and {@link #refusal} says why.
+     * Stores an announcement received directly from a backend, and returns whether anything changed. An announcement
+     * that exceeds the memory budget is refused, and the previous announcement stays in use. Call {@link #refusal} to
+     * detect this case.
      *
      * @param shown the backend's address, credential and permissions, taken from its connection
      */
@@ -259,10 +262,10 @@ public final class BackendTable {
     }
 
     /**
-     * Handles a backend's reply that its announcement is still at {@code revision}.
+     * Handles a backend's confirmation that its announcement has not changed.
      *
-     * @param facts the backend's address, credential and permissions, taken from its connection
-     * @return the stored announcement with the new {@code facts}, or empty if nothing changed
+     * @param facts the backend's verified address, credential and permissions
+     * @return the updated entry if those facts have changed, otherwise empty
      */
     public Optional<Known> unchanged(String id, long revision, MemberFacts facts, long now) {
         Backend backend = backends.get(id);
@@ -292,8 +295,8 @@ public final class BackendTable {
     }
 
     /**
-     * Handles a backend's announcement that another load balancer has passed on. Anything learned from the backend
-     * directly takes precedence. Returns the backend's updated entry if it changed.
+     * Handles an announcement relayed by another load balancer. Information received directly from the backend takes
+     * precedence. Returns the backend's updated state, or empty if nothing changed.
      */
     public Optional<Known> reportedByOther(String id, Announcement announcement, MemberFacts reported) {
         Backend backend = backends.get(id);
@@ -333,7 +336,7 @@ public final class BackendTable {
         return due;
     }
 
-    /** Returns when {@link #due} next has a query, or empty if there are no backends. */
+    /** Returns the time of the next scheduled query, or empty if there are no backends. */
     public OptionalLong nextDue() {
         return backends.values().stream().mapToLong(b -> b.nextAsk).min();
     }
@@ -410,8 +413,8 @@ public final class BackendTable {
         }
 
         /**
-         * Records what was verified about the backend when it connected. If {@code shown} has no address, the
-         * previously known address is kept.
+         * Stores the backend's verified permissions and address. If the argument has no address, the old address is
+         * kept.
          */
         MemberFacts addProof(MemberFacts shown) {
             MemberFacts now = proved == null ? shown : shown.orAddressOf(proved);

@@ -17,8 +17,8 @@ import java.util.Set;
 import java.util.stream.IntStream;
 
 /**
- * Holds the announcement that lists this member's applications, and answers load balancers that ask for it.
- * Thread-safe.
+ * Holds this member's announcement, which is the list of its applications. Load balancers fetch the announcement from
+ * here. Thread-safe.
  */
 public final class OwnAnnouncement {
     /**
@@ -37,8 +37,8 @@ public final class OwnAnnouncement {
     private final boolean token;
     private volatile Announcement current = Announcement.NONE;
     /**
-     * The highest revision that a caller has passed to {@code announce}. A call with a lower one is outdated. {@link
-     * #current} cannot be used for that check, because this class raises its revision on every change. Guarded by this.
+     * The highest revision passed to {@code announce}, used to detect outdated calls. It can differ from the revision
+     * in {@link #current}, which increases on every change. Guarded by this.
      */
     private long lastRequested = Long.MIN_VALUE;
 
@@ -55,8 +55,8 @@ public final class OwnAnnouncement {
     }
 
     /**
-     * Replaces the announcement, omitting anything that the load balancers would reject. An announcement with a lower
-     * revision than the previous one is ignored as outdated.
+     * Replaces the announcement, omitting anything that the load balancers would reject. Does nothing if an earlier
+     * call passed a higher revision.
      */
     public synchronized Change announce(Announcement requested) {
         if (requested.revision() < lastRequested) {
@@ -110,9 +110,8 @@ public final class OwnAnnouncement {
     }
 
     /**
-     * Shrinks {@code applications} if they do not fit in one announcement. First removes the {@code definedIn} texts,
-     * which are only for display. If that is not enough, removes custom error pages, largest first, in batches that
-     * double in size.
+     * Strips optional data from the applications to make them fit in one announcement. The display-only {@code
+     * definedIn} field goes first. Custom error pages go next, starting with the largest.
      */
     private void makeRoom(List<Application> applications, List<String> problems) {
         if (fitting(applications) == applications.size()) {

@@ -23,9 +23,8 @@ final class OwnCondition {
     static final long REPEAT_MILLIS = 10_000;
 
     /**
-     * A longer resend interval for a stable backend. A backend is stable if all its applications are ready and nothing
-     * but its load has changed for {@link #SETTLE_MILLIS}. Keep this below 30 s, after which load balancers discard a
-     * load report.
+     * The resend interval when all applications are ready and nothing but the load has changed recently. It must be
+     * less than 30 seconds, the lifetime of a load report.
      */
     static final long SETTLED_REPEAT_MILLIS = 25_000;
 
@@ -41,13 +40,13 @@ final class OwnCondition {
     private BackendCondition sent = NORMAL;
     private long sentAt = Long.MIN_VALUE / 2;
     /**
-     * When a change in draining or readiness was last sent. The rate limit for these urgent changes counts from here,
-     * so that routine messages do not delay them.
+     * The time of the last urgent message, meaning a change in draining or readiness. Urgent messages have their own
+     * rate limit, so that routine messages cannot delay them.
      */
     private long changeSentAt = Long.MIN_VALUE / 2;
 
     /**
-     * The time since which nothing but the load has changed. Once that has lasted for {@code SETTLE_MILLIS}, messages
+     * When the condition last changed, ignoring changes in load. After {@code SETTLE_MILLIS} without a change, messages
      * are repeated less often.
      */
     private long unsettledAt;
@@ -101,14 +100,14 @@ final class OwnCondition {
     }
 
     /**
-     * Returns a message with the current condition if the backend is draining, deploying or putting an application to
-     * sleep. Returns empty otherwise.
+     * Returns a status message if this backend has an active drain request, and empty otherwise. Drain requests are
+     * also used for deploys and for putting applications to sleep.
      */
     Optional<WireMessage> whileAsking() {
         return current.drain().isPresent() ? next() : Optional.empty();
     }
 
-    /** Returns when {@link #due} next has a message, or empty if nothing is scheduled. */
+    /** Returns the time at which the next message should be sent, or empty if none is scheduled. */
     OptionalLong nextDue() {
         return due == NEVER ? OptionalLong.empty() : OptionalLong.of(due);
     }

@@ -41,8 +41,8 @@ final class ProblemReports {
     }
 
     /**
-     * Schedules a backend's problems to be sent to it again, in case it missed them. The report is delayed a little, so
-     * that it can include the result of validating an announcement that has just arrived.
+     * Resends a backend's problem report, in case the last report was lost. A short delay leaves time to validate the
+     * backend's latest announcement first.
      */
     void repeat(String id, long now) {
         Entry entry = entries.get(id);
@@ -71,7 +71,7 @@ final class ProblemReports {
         return due;
     }
 
-    /** Returns when {@link #due} next has a report, or empty if nothing is scheduled. */
+    /** Returns the time of the next scheduled report, or empty if there is none. */
     OptionalLong nextDue() {
         return entries.values().stream()
                 .mapToLong(entry -> entry.due)
@@ -79,7 +79,7 @@ final class ProblemReports {
                 .min();
     }
 
-    /** Returns the backend's entry. A new entry is created only if there are problems, which is rare. */
+    /** Returns the backend's entry, creating it if there are problems to record. May return null otherwise. */
     private @Nullable Entry entry(String id, List<String> problems) {
         return problems.isEmpty() ? entries.get(id) : entries.computeIfAbsent(id, added -> new Entry());
     }

@@ -33,7 +33,7 @@ final class ProblemSchedule {
         }
     }
 
-    /** Schedules the problems to be sent again, because a load balancer may have missed them. */
+    /** Schedules a resend of this member's problems, in case a load balancer missed them. */
     void again(long now) {
         if (everHadAny) {
             repetitions = 0;

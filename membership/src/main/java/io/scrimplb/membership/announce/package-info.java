@@ -1,13 +1,13 @@
 /**
- * The protocol by which backends tell load balancers which applications they have. Start at {@link
+ * The protocol by which backends announce their applications to load balancers. The main class is {@link
  * io.scrimplb.membership.announce.AnnouncementExchange}.
  *
- * <p>A load balancer keeps asking each backend for its announcement until the backend answers. Load balancers also
- * relay announcements to each other, but a backend's own copy takes precedence. Apart from that, an older revision
- * never replaces a newer one. What a backend is allowed to announce comes from its certificate, never from its
- * messages.
+ * <p>A load balancer polls each backend until it gets an announcement. Load balancers also relay announcements to each
+ * other. A direct announcement takes precedence over a relayed copy. Apart from that, the newest revision is used.
  *
- * <p>This package has no I/O, no threads and no clock: the caller passes in the time and the messages.
+ * <p>A backend's permissions come from its certificate, never from its messages.
+ *
+ * <p>This package uses no I/O, threads or clock. The caller supplies the time and the messages.
  */
 @NullMarked
 package io.scrimplb.membership.announce;

@@ -14,15 +14,14 @@ import org.jgroups.protocols.FragHeader;
 import org.jspecify.annotations.Nullable;
 
 /**
- * JGroups' fragmentation protocol with memory limits. It reassembles messages only from members of the view, and only
- * up to our maximum message size. For each sender, it buffers at most {@value #MAX_INCOMPLETE} messages of {@value
- * #MAX_FRAGMENTS} fragments of {@value #FRAGMENT_BYTES} bytes.
+ * JGroups' fragmentation protocol with memory limits. Accepts fragments only from current cluster members. Each sender
+ * may have {@value #MAX_INCOMPLETE} incomplete messages. A message may have {@value #MAX_FRAGMENTS} fragments, each up
+ * to {@value #FRAGMENT_BYTES} bytes long.
  */
 final class BoundedFragments extends FRAG2 {
     /**
-     * Maximum fragment size, which must be below the 64,000-byte limit of JGroups' bundler. It equals the maximum
-     * message size for members with a join token, so their messages are never fragmented and need no reassembly
-     * buffers.
+     * The maximum fragment size. It must be below 64,000 bytes, the limit of JGroups' bundler. Members with a join
+     * token may send only single-fragment messages, so their messages never need reassembly.
      */
     static final int FRAGMENT_BYTES = WireLimits.TOKEN_MESSAGE_BYTES;
     /** Number of fragments in the largest message, plus one spare. */
@@ -75,9 +74,8 @@ final class BoundedFragments extends FRAG2 {
         }
         Map<Long, FragEntry> incomplete = fragment_list.get(sender);
         if (incomplete != null && incomplete.size() >= MAX_INCOMPLETE && !incomplete.containsKey(header.id)) {
-            // The sender has too many half-received messages, so discard them. Fragments arrive in order, which means
-            // that the gaps will never be filled. The missing fragments were probably rejected before the sender joined
-            // the view.
+            // Discard this sender's incomplete messages. Fragments are delivered in order, so the missing ones will
+            // never arrive. Typically, we rejected them because the sender had not yet joined the cluster view.
             refused.increment();
             clearFragmentsFor(sender);
         }

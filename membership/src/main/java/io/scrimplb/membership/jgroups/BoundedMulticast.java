@@ -26,8 +26,8 @@ final class BoundedMulticast extends NAKACK2 {
     private static final int HEADER_BYTES = 128;
 
     /**
-     * How many times the retransmission task runs after each message. Once is not enough: only on a later run does
-     * JGroups broadcast its latest sequence number, from which other members notice a lost message.
+     * How many times the retransmission task runs after a message. One run is not enough: only later runs broadcast the
+     * latest sequence number, which receivers need to detect a loss.
      */
     private static final int RUNS = 4;
 

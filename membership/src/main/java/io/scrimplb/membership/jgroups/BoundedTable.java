@@ -7,26 +7,24 @@ import org.jgroups.util.Table;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A bounded buffer for one sender's out-of-order messages. Thread-safe, like its superclass.
+ * A bounded buffer for one sender's out-of-order messages. Thread-safe.
  *
- * <p>JGroups' own table grows to fit any sequence number. A single message numbered 2^31 costs 8 MiB. Messages numbered
- * a thousand apart then cost another 4 KiB each, up to a total of 8 GiB.
- *
- * <p>This table rejects a message if it is too far ahead or the buffer is full, and the sender retransmits it later.
- * The next in-order message is always accepted, so a full table can drain.
+ * <p>JGroups' own table grows to fit any sequence number, so a hostile sender could make it allocate up to 8 GiB. This
+ * table rejects a message if its number is too far ahead or the buffer is full. The sender retransmits rejected
+ * messages later. The next in-order message is always accepted, so a full table can drain.
  */
 final class BoundedTable extends Table<Message> {
     /**
-     * How many sequence numbers a message may be ahead of the last delivered message. The superclass stores messages in
-     * rows of 1,024.
+     * The maximum gap in sequence numbers between the last delivered message and a buffered message. Equals 16 rows of
+     * the underlying table.
      */
     static final int WINDOW = 16 * 1024;
     /** Maximum size of the buffered messages. It exceeds the largest batch that the transport delivers at once. */
     static final long WAITING_BYTES = 8L * 1024 * 1024;
 
     /**
-     * The buffer limit for a sender that uses a join token; 500 such senders need 32 MB. It can be small, because these
-     * senders resend only one application message at a time, and their multicasts carry no application data.
+     * The buffer limit for senders with a join token. These senders need little space, because they retransmit one
+     * message at a time and do not multicast application data. Buffers for 500 senders take at most 32 MB.
      */
     static final long TOKEN_WAITING_BYTES = 64L * 1024;
 
@@ -65,8 +63,8 @@ final class BoundedTable extends Table<Message> {
                 refused.increment();
                 return false;
             }
-            // Always allow the table to grow here. For a batch, JGroups calls resize() up front and then passes
-            // resizes=false, but our resize() may have ignored that call.
+            // Always allow resizing, even if 'resizes' is false. JGroups assumes that its earlier resize() call made
+            // room, but our override may have refused.
             boolean added = super._add(seqno, element, true, filter);
             if (added) {
                 waitingBytes += weight;
@@ -78,8 +76,8 @@ final class BoundedTable extends Table<Message> {
 
     @Override
     protected void resize(long seqno) {
-        // Enforce the window here too. JGroups resizes the table for a batch's highest sequence number before _add()
-        // can reject that message.
+        // Do not grow beyond WINDOW. For a batch of messages, JGroups calls resize() first, so the check in _add()
+        // would come too late.
         if (seqno - hd <= WINDOW) {
             super.resize(seqno);
         }

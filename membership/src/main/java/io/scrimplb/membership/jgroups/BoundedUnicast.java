@@ -15,30 +15,31 @@ import org.jgroups.util.Table;
 import org.jspecify.annotations.Nullable;
 
 /**
- * JGroups' reliable unicast with limits on the memory that another member can consume. The limits cover:
+ * Adds memory limits to the reliable unicast protocol of JGroups, so that another member cannot exhaust the heap. There
+ * are three limits:
  *
  * <ul>
- * <li>Messages that arrive out of order; see {@link BoundedTable}.
- * <li>Messages that arrive before the first message of a connection, which JGroups buffers without limit.
- * <li>Sent messages that are unacknowledged. These would pile up if a member kept sending queries without acknowledging
- * the responses. Above the limit, messages to that member are dropped; important queries are retried anyway.
+ * <li>Messages received out of order; see {@link BoundedTable}.
+ * <li>Messages received while a connection's opening message is still missing.
+ * <li>Messages sent but not yet acknowledged. These pile up if a member sends queries but never acknowledges the
+ * responses. Above the limit, messages to that member are dropped. That is safe because important queries are retried.
  * </ul>
  */
 final class BoundedUnicast extends UNICAST3 {
     /** Maximum number of unacknowledged messages per member. */
     static final int UNACKNOWLEDGED = 4 * 1024;
-    /** Maximum size of the unacknowledged messages per member, equal to four of the largest messages. */
+    /** Maximum number of unacknowledged bytes per member. This is four times the maximum message size. */
     static final long UNACKNOWLEDGED_BYTES = 4L * 1024 * 1024;
     /** Maximum size of the unacknowledged messages to all members together. */
     static final long ALL_UNACKNOWLEDGED_BYTES = 32L * 1024 * 1024;
     /**
-     * Maximum bytes of "early" messages to buffer per sender. A message is early if it arrives while the first message
-     * of its connection is still missing.
+     * Messages can overtake the first message on a connection, and must then be buffered. This limits the buffered
+     * bytes per sender.
      */
     static final long EARLY_BYTES = 256L * 1024;
     /**
-     * A lower {@code EARLY_BYTES} limit for senders that use a join token. With it, 500 such senders can occupy at most
-     * 8 MB.
+     * Replaces {@code EARLY_BYTES} for senders that use a join token. The limit is lower, so that 500 such senders can
+     * occupy at most 8 MB.
      */
     static final long TOKEN_EARLY_BYTES = 16L * 1024;
 
@@ -61,10 +62,10 @@ final class BoundedUnicast extends UNICAST3 {
     private final ThreadLocal<Boolean> token = ThreadLocal.withInitial(() -> false);
 
     /**
-     * The send buffer space that is reserved for one recipient.
+     * One recipient's use of the send buffer.
      *
-     * @param bytes the bytes sent since the recipient last caught up with its acknowledgements
-     * @param entering the number of sends in progress, whose messages JGroups may not have stored yet
+     * @param bytes the bytes sent. The count is reset when all messages have been acknowledged
+     * @param entering the number of send calls in progress
      */
     private record Sent(long bytes, int entering) {
         static final Sent NOTHING = new Sent(0, 0);
@@ -121,9 +122,10 @@ final class BoundedUnicast extends UNICAST3 {
     @Override
     protected void handleDataReceived(Address sender, long seqno, short connection, boolean first, Message message) {
         retransmits.wake(timer);
-        // If the connection's first message is still missing, JGroups will buffer this one, so apply the size limit. As
-        // a side effect, getReceiverEntry() requests the missing message. The superclass calls it again, which is
-        // harmless because the requests are rate-limited.
+        // If the first message of a connection is delayed, JGroups buffers the later messages. Limit the size of that
+        // buffer.
+        // As a side effect, getReceiverEntry() asks the sender to resend the first message. The superclass calls the
+        // method again, which is harmless because resend requests are rate-limited.
         if (getReceiverEntry(sender, seqno, first, connection, message.dest()) != null) {
             early.remove(sender);
         } else if (!entersEarly(sender, message)) {
@@ -184,8 +186,8 @@ final class BoundedUnicast extends UNICAST3 {
     }
 
     /**
-     * Reserves buffer space for a message, or returns false if none is left. A member with no unacknowledged messages
-     * can always be sent one message.
+     * Tries to reserve buffer space for a message. Always succeeds if the recipient has acknowledged all earlier
+     * messages.
      */
     private boolean reserve(Address to, long weight) {
         if (total.get() + weight > ALL_UNACKNOWLEDGED_BYTES) {
@@ -219,8 +221,8 @@ final class BoundedUnicast extends UNICAST3 {
     }
 
     /**
-     * Returns how many messages {@code member} has not acknowledged yet. The result may be too high, because a message
-     * that is just being sent can be counted twice. Call this only while updating an entry of {@link #sent}.
+     * Returns the number of unacknowledged messages to a member. The result may be too high, because a message can be
+     * counted twice while it is being sent. Call this only during an atomic update of the {@link #sent} map.
      */
     private long waiting(Address member, Sent held) {
         Table<Message> window = getSendWindow(member);

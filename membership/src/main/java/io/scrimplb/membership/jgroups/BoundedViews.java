@@ -20,22 +20,21 @@ import org.jgroups.util.Tuple;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Adds validation to JGroups' membership protocol. It rejects views that could never be replaced or would corrupt
- * JGroups' state:
+ * JGroups' membership protocol, hardened against malicious views. A view is rejected if:
  *
  * <ul>
- * <li>A view with the maximum id. Ids only increase, so no view could follow it.
- * <li>A view with a duplicate or missing member. Only some protocols would apply it.
- * <li>A view with too many members. Each member costs memory and connections.
- * <li>A view whose digest contradicts the local state. The digest lists the messages received from each member, and so
- * determines which messages count as old.
+ * <li>Its id is too high. Ids must increase, so a huge id could block all later views.
+ * <li>It has a duplicate or missing member, which would leave JGroups' state inconsistent.
+ * <li>It has too many members. Each member costs memory and connections.
+ * <li>Its digest (the members' message sequence numbers) contradicts the local state.
  * </ul>
  */
 final class BoundedViews extends GMS {
     /** Maximum number of members in a cluster. */
     static final int MAX_MEMBERS = 2_000;
     /**
-     * Maximum amount by which a new view id may exceed the current id. Partitions increment their ids independently.
+     * The largest allowed jump between view ids. Jumps occur because each side of a network partition increments its id
+     * independently.
      */
     static final long MAX_STEP = 1_000_000;
     /**
@@ -96,8 +95,7 @@ final class BoundedViews extends GMS {
             case GmsHeader.VIEW:
                 return message.hasArray() && carriesView(header, message);
             case GmsHeader.INSTALL_MERGE_VIEW, GmsHeader.MERGE_RSP:
-                // Require a merge id. JGroups would accept a message without one as part of whichever merge is in
-                // progress.
+                // Require a merge id. If it were missing, JGroups would apply the message to any merge in progress.
                 return header.getMergeId() != null
                         && (message.getLength() == 0
                                 ? header.isMergeRejected()
@@ -143,8 +141,8 @@ final class BoundedViews extends GMS {
                     && distinct(delta.getNewMembers())
                     && distinct(delta.getLeftMembers());
         }
-        // A merged view may have a much higher id than the current one. Allow that even in an ordinary VIEW message
-        // during a merge, because our coordinator forwards the merged view that way.
+        // During a merge, allow a large jump in the view id even in an ordinary VIEW message. Coordinators use such
+        // messages to forward the merged view.
         return possible(next, whole || (!restricted && next instanceof MergeView && merger.isMergeInProgress()))
                 && (!restricted || rules.plausible(next.getMembersRaw(), view))
                 && known(read.val2(), next);
@@ -176,7 +174,7 @@ final class BoundedViews extends GMS {
     /**
      * Returns whether a view has an acceptable id and a valid member list.
      *
-     * @param merges whether the view comes from another partition, whose ids may have diverged over a long time
+     * @param merges whether the view comes from another partition. If so, its id may be far from ours
      */
     private boolean possible(View next, boolean merges) {
         Address[] members = next.getMembersRaw();
@@ -224,8 +222,8 @@ final class BoundedViews extends GMS {
     }
 
     /**
-     * Returns whether the sequence numbers in {@code digest} are plausible. None may be missing, or be far ahead of
-     * what this member has received from the same sender.
+     * Returns whether the digest has plausible sequence numbers for all its members. A number far beyond what we have
+     * received is implausible.
      */
     private boolean consistent(Digest digest) {
         Digest mine = view == null ? null : getDigest();

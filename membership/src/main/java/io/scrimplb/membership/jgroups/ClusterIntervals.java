@@ -1,19 +1,16 @@
 package io.scrimplb.membership.jgroups;
 
 /**
- * The failure detection timeouts and merge report intervals for a given cluster size, in milliseconds.
+ * The timing of failure detection and partition merging, in milliseconds. Large clusters react more slowly, so all
+ * values are scaled up beyond {@value #FULL_SPEED_MEMBERS} members.
  *
- * <p>A member is suspected if it does not respond to a heartbeat request. The new view follows about half a second
- * later. Above {@value #FULL_SPEED_MEMBERS} members all values increase, because membership changes keep members busy
- * for longer. At 100 members, {@code loadBalancerWaitsMillis} is doubled and the other values are five times as long.
- *
- * @param loadBalancerWaitsMillis how long a load balancer waits for a heartbeat
- * @param backendWaitsMillis how long a backend waits for a heartbeat. A long wait does not affect clients, whereas
- *     backends that give up on their load balancers too early cause many handshakes
- * @param heartbeatMillis a connection to a member outside the view is pinged after being idle for 1.5 times this value
- * @param timeoutMillis the idle time after which a connection with an unanswered ping is closed
+ * @param loadBalancerWaitsMillis the heartbeat timeout used by load balancers
+ * @param backendWaitsMillis the heartbeat timeout used by backends. It is longer, to avoid needless reconnects
+ * @param heartbeatMillis controls pings to members outside the current view. A connection is pinged after being idle
+ *     for 1.5 times this value
+ * @param timeoutMillis how long a connection may stay silent, despite a ping, before it is closed
  * @param minReportMillis the minimum interval between reports to other partitions
- * @param maxReportMillis JGroups picks each report interval at random between 0.5 and 1.5 times this value
+ * @param maxReportMillis the average interval between reports. JGroups varies the interval randomly by up to 50%
  */
 record ClusterIntervals(
         long loadBalancerWaitsMillis,
@@ -31,8 +28,7 @@ record ClusterIntervals(
     private static final long MAX_REPORT_MILLIS = 2_000;
 
     /**
-     * Controls how fast the intervals grow in clusters larger than {@link #FULL_SPEED_MEMBERS}. This many extra members
-     * double an interval, twice as many triple it, and so on.
+     * Controls how fast the intervals grow with the cluster. Between 25 and 100 members, most intervals grow fivefold.
      */
     private static final double MEMBERS_PER_STEP = 18.75;
 

@@ -45,9 +45,9 @@ record ClusterStack(
             LongSupplier overflowedMessages) {}
 
     /**
-     * How long a backend waits before retrying its join request. A live coordinator does not lose the request, but
-     * responds slowly when many members join at once. Early retries would slow it further, because it sends the whole
-     * view for each request.
+     * How long a backend waits before retrying its join request. A missing reply usually just means that the
+     * coordinator is busy with many joins. Early retries would add to its load, because each reply contains the whole
+     * cluster view.
      */
     private static final long BACKEND_JOIN_MILLIS = 1_500;
     /**
@@ -67,19 +67,16 @@ record ClusterStack(
     private static final long IDLE_THREAD_MILLIS = 30_000;
     /** How long a suspected member has to respond. */
     static final long VERIFY_MILLIS = 300;
-    /**
-     * How long a leaving member waits for the coordinator's confirmation. The next two constants limit the wait for
-     * replies to a merge and to a new view.
-     */
+    /** How long a leaving member waits for the coordinator's confirmation. */
     private static final long LEAVE_MILLIS = 1_000;
 
     private static final long MERGE_MILLIS = 2_000;
     private static final long VIEW_ACK_MILLIS = 1_000;
     /**
-     * Average interval between stability messages, which let members discard messages that everyone has received.
+     * How often, on average, JGroups' STABLE protocol discards messages that all members have received.
      *
-     * <p>The interval is long because stability messages are costly: at one per minute, 100 members would send their
-     * coordinator 8 kB/s. Discarding late is harmless, because the retained messages are only views of a few kB each.
+     * <p>Each run causes considerable traffic in a large cluster, whereas the retained messages take only a few kB
+     * each. So the interval is long.
      */
     private static final long STABLE_MILLIS = 600_000;
 

@@ -6,9 +6,8 @@ import org.jgroups.stack.Protocol;
 import org.jgroups.stack.ProtocolStack;
 
 /**
- * A channel whose protocols are configured entirely in code. JGroups' own constructor scans the annotations of every
- * protocol to inject addresses and system properties. That takes a tenth of the startup time and lets the environment
- * alter the stack.
+ * A JGroups channel that skips annotation-based configuration. Scanning the annotations would take a tenth of our
+ * startup time. It would also let system properties alter the protocol stack.
  */
 final class CodedChannel extends JChannel {
     /**
@@ -31,8 +30,7 @@ final class CodedChannel extends JChannel {
             setDownProtocol(top_prot);
             TP transport = getTransport();
             transport.init();
-            // Initialize the transport's components that have their own lifecycle. The other protocols have no such
-            // components.
+            // The transport is the only protocol whose components must be initialized separately.
             transport.getThreadPool().init();
             transport.getAsyncExecutor().init();
             for (Protocol above = transport.getUpProtocol(); above != this; above = above.getUpProtocol()) {

@@ -22,14 +22,13 @@ import org.jgroups.util.MessageBatch;
 import org.jspecify.annotations.Nullable;
 
 /**
- * JGroups' failure detection with two changes. First, heartbeats are exchanged only between {@link HeartbeatPartners}
- * and only when idle, because any message counts as a heartbeat. Second, suspicions are reported before JGroups has
- * verified them, so that a load balancer can prefer other endpoints early. A member is suspected if it misses
- * heartbeats or the transport reports a broken connection. The suspicion ends with any message from the member or with
- * a view that excludes it.
+ * Detects failed members. A member is suspected when it misses heartbeats or its connection breaks. The suspicion ends
+ * when the member sends a message or leaves the cluster. Suspicions are reported without waiting for JGroups to verify
+ * them, so that traffic can be rerouted early.
  *
- * <p>Whichever side first notices the silence sends a heartbeat, and the other side replies immediately. Both happen on
- * the network's event loop, so an idle member wakes no other thread.
+ * <p>{@link HeartbeatPartners} selects which pairs of members monitor each other. When a pair has no other traffic, one
+ * member sends a heartbeat and the other replies. Heartbeats are handled on the event loop, to avoid waking other
+ * threads.
  */
 final class FailureDetector extends FailureDetection {
     private static final short VERIFY_ID = ClassConfigurator.getProtocolId(VERIFY_SUSPECT2.class);
@@ -87,8 +86,8 @@ final class FailureDetector extends FailureDetection {
             View view = event.arg();
             everybody = List.copyOf(view.getMembers());
             intervals = ClusterIntervals.of(view.size());
-            // Remove departed members from the suspects, but do not notify the listener. It has not received the new
-            // view yet, so it would conclude that they have recovered.
+            // Remove departed members from the suspects without notifying the listener. The listener does not know yet
+            // that they left, and would conclude that they had recovered.
             suspects.retainAll(view.getMembers());
         }
         return super.down(event);
@@ -194,11 +193,10 @@ final class FailureDetector extends FailureDetection {
     }
 
     /**
-     * Returns whether {@code message} is an "are you alive?" check between two backends, from a sender outside our
-     * view.
+     * Returns whether to ignore a liveness check. A backend ignores checks from backends outside its cluster view.
      *
-     * <p>Such a check must go unanswered. The sender has lost its load balancers and wrongly expects us to take over as
-     * its coordinator. If we answered, it would wait forever instead of creating its own view.
+     * <p>The sender of such a check has lost its load balancers and wrongly expects us to become its coordinator. If we
+     * answered, it would wait for us forever.
      */
     private boolean isVerificationByOutsider(Message message) {
         return message.getHeader(VERIFY_ID) != null

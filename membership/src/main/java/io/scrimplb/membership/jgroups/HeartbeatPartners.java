@@ -8,21 +8,20 @@ import java.util.function.Predicate;
 import org.jgroups.Address;
 
 /**
- * Determines which members exchange heartbeats. Each member exchanges them only with a few central members, called
- * "heads". Normally the heads are the load balancers. If all of them are suspected, the first unsuspected backend in
- * the view becomes a head too, because it takes over as coordinator.
+ * Determines which members exchange heartbeats. A full mesh would be too expensive: 100 members would need 4,950 TLS
+ * connections.
  *
- * <p>All-to-all heartbeats would be far more expensive. With 100 members, each would need 99 TLS connections instead of
- * two or three. Opening them all at once would take 4,950 handshakes, enough to overwhelm a busy machine.
+ * <p>Instead, a few central members ("heads") exchange heartbeats with everyone. The heads are normally the load
+ * balancers. If they all seem to be down, the first live backend stands in.
  */
 final class HeartbeatPartners {
     private HeartbeatPartners() {}
 
     /**
-     * Returns the members whose heartbeats {@code self} monitors. The few central members ("heads", normally the load
-     * balancers) monitor everyone. All others monitor only the heads.
+     * Returns the members that {@code self} must monitor. Normally, load balancers monitor everyone, and backends
+     * monitor only load balancers.
      *
-     * @return the monitored members, excluding {@code self}
+     * @return the members to monitor, excluding {@code self}
      */
     static List<Address> watched(Address self, Collection<Address> members, Predicate<Address> suspected) {
         List<Address> heads = allHeads(members, suspected);
@@ -35,10 +34,10 @@ final class HeartbeatPartners {
     }
 
     /**
-     * Returns the "heads": the members with which all others exchange heartbeats. Suspected ones are included, so that
-     * their recovery is noticed.
+     * Returns the members that exchange heartbeats with everyone, normally the load balancers. They stay in the list
+     * while suspected of failure, so that a recovery is noticed.
      *
-     * @param members the members in view order
+     * @param members all members, in view order
      */
     static List<Address> allHeads(Collection<Address> members, Predicate<Address> suspected) {
         List<Address> heads = new ArrayList<>();

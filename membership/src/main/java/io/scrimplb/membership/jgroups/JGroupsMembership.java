@@ -120,8 +120,8 @@ public final class JGroupsMembership implements Membership {
     }
 
     /**
-     * Starts to load the classes that {@link #start} needs, on a thread of its own, while the caller reads its
-     * configuration. On a machine with two processors, this saves a few tenths of a second. Optional.
+     * Preloads classes on a background thread to speed up {@link #start}. Calling this method is optional. With two
+     * processors, calling it before reading the configuration saves a few tenths of a second.
      */
     public static void prepare() {
         startThread("scrimp-prepare", ClusterStack::warmUp);
@@ -137,10 +137,10 @@ public final class JGroupsMembership implements Membership {
     /**
      * Joins the cluster.
      *
-     * <p>A load balancer joins the cluster at its seeds or creates a new cluster. This usually takes about half a
-     * second, and at most {@value #START_MILLIS} ms if the seed source or an address is slow. If the seeds lead to
-     * members that it cannot join, for example because they use a different secret, it does not create a cluster and
-     * keeps retrying in the background.
+     * <p>A load balancer looks for a cluster at the seed addresses, and creates a new cluster if it finds none. This
+     * usually takes about half a second, and at most {@value #START_MILLIS} ms. An existing cluster may refuse the load
+     * balancer, for example because the secrets differ. The load balancer then keeps retrying in the background instead
+     * of creating a cluster.
      *
      * <p>For a backend, this method only binds the port. The backend keeps trying to join in the background and never
      * creates a cluster.
@@ -148,8 +148,8 @@ public final class JGroupsMembership implements Membership {
      * <p>The first call replaces JGroups' message factories and logger for the whole process.
      *
      * @param credentials this member's credentials, or null for a cluster without a secret
-     * @param seeds the source of other members' addresses. It is read on a membership thread and is not closed by the
-     *     membership
+     * @param seeds the source of other members' addresses. It is read on a membership thread, and the caller remains
+     *     responsible for closing it
      * @throws MembershipException if the address is not allowed, the port is in use or the cluster cannot be started
      */
     public static Membership start(
@@ -355,7 +355,9 @@ public final class JGroupsMembership implements Membership {
         }
     }
 
-    /** Waits until this member is in a cluster. Returns false if that takes too long, or if members refuse it. */
+    /**
+     * Waits until this member has joined a cluster. Returns false on timeout, or if the cluster refuses this member.
+     */
     private boolean joinsSoon() throws InterruptedException {
         long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(START_MILLIS);
         while (!awaitJoined(STEP_MILLIS)) {
@@ -416,7 +418,7 @@ public final class JGroupsMembership implements Membership {
         }
     }
 
-    /** Waits for the given time. Returns true as soon as this member is closed. */
+    /** Waits up to {@code millis} for this member to shut down. Returns false on timeout. */
     private boolean closes(long millis) {
         try {
             return closed.await(millis, TimeUnit.MILLISECONDS);
@@ -435,11 +437,11 @@ public final class JGroupsMembership implements Membership {
     }
 
     /**
-     * Returns whether this member needs to look for a load balancer, and should therefore poll the seeds frequently.
+     * Returns whether this member is searching for a load balancer. A searching member polls the seeds frequently.
      *
-     * <p>A load balancer looks while it has no peer. A backend starts as soon as it suspects that all load balancers
-     * have failed. It does not wait for a view that confirms this, because it may never get one if they are refusing
-     * it.
+     * <p>A load balancer searches while it has no peer. A backend searches as soon as it suspects that all load
+     * balancers have failed. The backend does not wait for a new cluster view to confirm the failure, because that view
+     * may never arrive.
      */
     private boolean searches() {
         ClusterView view = dispatcher.view();

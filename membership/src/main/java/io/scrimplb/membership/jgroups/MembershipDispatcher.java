@@ -65,16 +65,10 @@ final class MembershipDispatcher implements Receiver, AutoCloseable {
     private final FailureLog failures = new FailureLog(LOG, "membership events");
     private final QueueBudget secretHolders = QueueBudget.ofSecrets();
     private final QueueBudget tokenHolders = QueueBudget.ofTokens();
-    /**
-     * The ids of the members for which a "message dropped" task is already queued. This keeps a flood of messages from
-     * queueing a flood of tasks.
-     */
+    /** The IDs of members that have a pending "message dropped" task. Prevents duplicate tasks during a flood. */
     private final Set<String> withDroppedMessages = ConcurrentHashMap.newKeySet();
 
-    /**
-     * The ids of the members for which a "new connection" task is already queued, so that each has at most one such
-     * task.
-     */
+    /** The IDs of members that have a pending "new connection" task. Prevents duplicate tasks. */
     private final Set<String> reconnected = ConcurrentHashMap.newKeySet();
 
     private final LongAdder dropped = new LongAdder();
@@ -222,7 +216,10 @@ final class MembershipDispatcher implements Receiver, AutoCloseable {
         }
     }
 
-    /** Handles a new connection. If several open in quick succession, only the latest is processed. */
+    /**
+     * Handles a new connection to a member. If the member reconnects several times in quick succession, only its latest
+     * connection is processed.
+     */
     void connected(RemoteMember peer) {
         String id = MemberAddress.id(peer.address());
         if (view.member(id).isPresent() && reconnected.add(id)) {
@@ -249,8 +246,8 @@ final class MembershipDispatcher implements Receiver, AutoCloseable {
         String sender = MemberAddress.id(source);
         RemoteMember peer = peer(source);
         if (peer == null) {
-            // Drop the message, because the sender's permissions are unknown once its last connection has closed.
-            // drop() asks the sender for its announcement again.
+            // The sender's last connection has closed, so its permissions are unknown. Drop the message. The sender
+            // will be asked to repeat its announcement.
             drop(sender);
             return;
         }
@@ -282,8 +279,8 @@ final class MembershipDispatcher implements Receiver, AutoCloseable {
     }
 
     /**
-     * Counts a dropped message. It may have been an announcement, so the sender will be asked to announce again. At
-     * most one such task is queued per sender.
+     * Counts a dropped message. In case the message was an announcement, also queues a task that asks the sender to
+     * announce again. At most one task is queued per sender.
      */
     private void drop(String sender) {
         dropped.increment();
@@ -317,8 +314,8 @@ final class MembershipDispatcher implements Receiver, AutoCloseable {
     }
 
     /**
-     * Replaces an address from a view with the one that the member itself presented when it connected, because the
-     * view's creator could have forged it. Returns {@code address} if the member is not connected.
+     * Returns the most trustworthy address for a member. The given {@code address} comes from a cluster view and could
+     * be forged. If the member is connected to us, the address from its handshake is returned instead.
      */
     private Address proved(Address address) {
         RemoteMember peer = address instanceof org.jgroups.util.UUID id ? peer(id) : null;

@@ -19,16 +19,16 @@ import org.jgroups.util.MergeId;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Merges the views found by {@link PartitionMerger}. It differs from JGroups' merger in how the merge leader and the
- * new view id are chosen, and in how the merged view is distributed.
+ * Merges the views found by {@link PartitionMerger}. This class overrides three steps of JGroups' merge: choosing the
+ * leader, choosing the new view ID, and distributing the merged view.
  */
 final class MergeSteps extends Merger {
     private final ViewRules rules;
     private final LongSupplier highestId;
 
     /**
-     * The last merge in which this member represented a partition of several members. It must forward the resulting
-     * view to them.
+     * The ID of the last merge in which this member answered on behalf of other members. Those members rely on this
+     * member to forward the merged view.
      */
     private volatile @Nullable MergeId answeredForOthers;
 
@@ -59,8 +59,8 @@ final class MergeSteps extends Merger {
     /**
      * Chooses the member that leads a merge, preferring a load balancer.
      *
-     * <p>JGroups' own choice can be a backend, for example when two load balancers each regard the other as
-     * coordinator. If that backend has a join token, the load balancers reject it as leader and the merge fails.
+     * <p>JGroups sometimes chooses a backend. That can make the merge fail, because load balancers reject a leader that
+     * has only a join token.
      */
     @Override
     protected @Nullable Address determineMergeLeader(Map<Address, View> views) {
@@ -68,7 +68,7 @@ final class MergeSteps extends Merger {
         if (chosen != null && MemberAddress.isLoadBalancer(chosen)) {
             return chosen;
         }
-        // The leader must have created one of the views, or JGroups cancels the merge.
+        // Choose the leader from among the creators of the views. With any other leader, JGroups cancels the merge.
         return views.values().stream()
                 .map(View::getCreator)
                 .filter(creator -> views.containsKey(creator) && MemberAddress.isLoadBalancer(creator))
@@ -77,10 +77,10 @@ final class MergeSteps extends Merger {
     }
 
     /**
-     * Answers the merge leader, overstating this member's highest view id by one.
+     * Answers the merge leader with a view ID that is deliberately one too high.
      *
-     * <p>This keeps the merged view from taking the next id, which a concurrent join or leave may be about to use.
-     * Given two views with the same id, each member would keep whichever arrived first, and the members would disagree.
+     * <p>A member may join or leave during the merge, which creates a view with the next ID. The merged view must skip
+     * that ID, or two different views could share it.
      */
     @Override
     protected void sendMergeResponse(Address leader, View view, Digest digest, MergeId merge) {
@@ -92,10 +92,10 @@ final class MergeSteps extends Merger {
     }
 
     /**
-     * Sends the merged view to each partition's coordinator, which normally forwards it to its members.
+     * Sends the merged view to each partition's coordinator, which forwards it within the partition.
      *
-     * <p>A coordinator that joined with a token is not trusted to introduce load balancers, so its members would reject
-     * the forwarded view. They get their own copy instead.
+     * <p>A coordinator that uses a join token is not trusted to forward views. The members of its partition get the
+     * view directly.
      */
     @Override
     protected void sendMergeView(Collection<Address> coordinators, MergeData merged, MergeId merge) {

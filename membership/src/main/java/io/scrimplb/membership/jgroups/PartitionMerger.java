@@ -29,19 +29,17 @@ import org.jgroups.util.TimeScheduler;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A faster and cheaper version of JGroups' partition merging. Members detect partitions by reporting their views to
- * each other. Stock MERGE3 runs a full discovery before each report, which yields 10 kB responses with 100 members.
- * This version reports directly to the seeds, the load balancers and the coordinator.
+ * A faster and cheaper version of MERGE3, the JGroups protocol that merges partitions.
  *
- * <p>On the first report from another partition, a member immediately compares the views, replies, and reports to that
- * partition's coordinator.
+ * <p>Members detect partitions by reporting their views to each other. MERGE3 runs an expensive discovery before each
+ * report. This version skips that, and reports directly to the seeds, the load balancers and the coordinator. It also
+ * reacts immediately to a report from another partition.
  *
  * <p>In a stable cluster, members report to each other only once a minute. Addresses outside the view still get reports
  * at the normal rate.
  *
- * <p>A member can be left with an outdated view, for example by responding too late to a merge, or because its
- * coordinator's process was replaced. No coordinator represents such a member, so it takes part in the next merge
- * individually.
+ * <p>A member can be stranded in an old view, for example by missing a merge. Such a member has no coordinator, so it
+ * joins the next merge on its own.
  */
 final class PartitionMerger extends MERGE3 {
     /** How long to wait for replies before comparing views. */
@@ -52,15 +50,15 @@ final class PartitionMerger extends MERGE3 {
      */
     private static final long PAUSE_MILLIS = 1_000;
     /**
-     * Maximum number of members of another partition to contact at once. The limit is needed because a member with a
-     * join token could list forged addresses to make this member open many connections.
+     * Maximum number of members to contact at once in another partition. Without a limit, a hostile token holder could
+     * send a view full of forged addresses and make us connect to them all.
      */
     private static final int MAX_CONTACTED = 32;
 
-    /** After the cluster changes, a member reports its view this many times at the normal rate before slowing down. */
+    /** Number of view reports sent at the normal rate after the cluster changes. Later reports are less frequent. */
     private static final int UNSETTLED_REPORTS = 10;
 
-    /** Interval between reports to members of the same view once the cluster is stable. */
+    /** Interval between view reports within a stable cluster. */
     private static final long SETTLED_MILLIS = 60_000;
 
     private final Supplier<? extends Collection<IpAddress>> addresses;
@@ -72,24 +70,22 @@ final class PartitionMerger extends MERGE3 {
     private final AtomicLong lastAnswer = longAgo();
     private final AtomicLong lastIntroduction = longAgo();
     /**
-     * Like {@code lastIntroduction}, rate-limits our messages to the coordinators of other partitions. This separate
-     * limit covers those prompted by members with join tokens, so that they cannot crowd out trusted members.
+     * Like {@code lastIntroduction}, but for reports triggered by members with join tokens. The rate limits are
+     * separate so that these members cannot crowd out trusted members.
      */
     private final AtomicLong lastRestrictedIntroduction = longAgo();
 
     /**
-     * Whether the cluster is stable and complete, so that this member reports its view only every {@link
+     * Whether this member has slowed down its view reports because the cluster is stable and complete. See {@link
      * #SETTLED_MILLIS}.
      */
     private volatile boolean resting;
 
     /**
-     * Creates the protocol.
+     * Creates the protocol. Neither callback may block.
      *
-     * @param addresses supplies the addresses of seeds and load balancers, possibly including this member; must not
-     *     block
-     * @param leadsIntoView tests whether an address reaches a member of the view although no member advertises it; must
-     *     not block
+     * @param addresses supplies the addresses of seeds and load balancers, possibly including this member
+     * @param leadsIntoView tests whether an address is an unadvertised alias for a member of the current view
      * @param rules decides which views are trusted
      */
     PartitionMerger(
@@ -100,8 +96,8 @@ final class PartitionMerger extends MERGE3 {
         this.addresses = addresses;
         this.rules = rules;
         setId(ClassConfigurator.getProtocolId(MERGE3.class));
-        // Do not limit the number of merge participants. JGroups would enforce a limit by dropping the lowest
-        // addresses, and those belong to the load balancers. The connection limit already bounds the number.
+        // Disable the limit on merge participants, because JGroups would enforce it by dropping the load balancers
+        // first. The connection limit still bounds the number.
         setMaxParticipantsInMerge(0);
         setIntervals(1);
     }
@@ -114,10 +110,7 @@ final class PartitionMerger extends MERGE3 {
         }
     }
 
-    /**
-     * Makes this member report its view frequently again, because the cluster may have split or changed. Does not
-     * block.
-     */
+    /** Switches back to frequent view reports. Call this when the cluster may have split or changed. Does not block. */
     void unsettle() {
         if (unsettledReports.getAndSet(UNSETTLED_REPORTS) == 0) {
             timer.execute(this::restartTasks, false);
@@ -141,7 +134,7 @@ final class PartitionMerger extends MERGE3 {
         }
     }
 
-    /** Returns the seed and load balancer addresses that do not belong to a member of the view. */
+    /** Returns the addresses of seeds and load balancers that are outside our view. */
     private List<IpAddress> outsiders() {
         View mine = view;
         Set<IpAddress> outside = new HashSet<>(addresses.get());
@@ -158,8 +151,9 @@ final class PartitionMerger extends MERGE3 {
     @Override
     public Object down(Event event) {
         if (event.getType() == Event.TMP_VIEW) {
-            // Hide TMP_VIEW (advance notice of a view) from the superclass. It would stop its periodic tasks until that
-            // view is installed. During a merge the installation may come first, and the tasks would then stay stopped.
+            // Do not pass TMP_VIEW (advance notice of a view) to the superclass. The superclass stops its periodic
+            // tasks on TMP_VIEW and restarts them on VIEW_CHANGE. During a merge, these events can arrive in reverse
+            // order, which would leave the tasks stopped.
             return down_prot.down(event);
         }
         if (event.getType() == Event.VIEW_CHANGE) {
@@ -210,8 +204,8 @@ final class PartitionMerger extends MERGE3 {
             unsettle();
         }
         boolean leftOut = isLeftOut(sender, id, mine) || followsPredecessor(sender, id.getCreator(), mine);
-        // Make sure that a sender who missed an earlier merge is included in the next. JGroups contacts only one member
-        // per view id, so record this sender under a view id of its own.
+        // A merge contacts only one member per view id. If the sender was left out of the last merge, record it under a
+        // unique view id, so that the next merge contacts it.
         super.addInfo(sender, leftOut ? new ViewId(sender, id.getId()) : id, name, address);
         if (address == null) {
             return;
@@ -223,13 +217,13 @@ final class PartitionMerger extends MERGE3 {
                     checkSoon();
                 }
             } else if (leftOut && id.getId() < mine.getViewId().getId()) {
-                // Tell the sender about the newer view that it has missed. No rate limit is needed, because this
-                // triggers no further reply. Do not use the address in its message, which is not authenticated.
+                // The sender missed our latest view, so resend the view. This triggers no reply and needs no rate
+                // limit. Do not use the address in the message, which could be forged.
                 report(sender);
             }
         }
-        // Only a coordinator can lead a merge. The other view's coordinator may not be a seed and may not know this
-        // member, so report to it directly.
+        // Send our view to the other partition's coordinator, because only coordinators can lead a merge. It may not be
+        // a seed, so our regular reports might never reach it.
         Address coordinator = id.getCreator();
         if (!coordinator.equals(sender)
                 && !coordinator.equals(mine.getCoord())
@@ -239,9 +233,8 @@ final class PartitionMerger extends MERGE3 {
     }
 
     /**
-     * Returns whether {@code member} is a backend that was stranded by a load balancer's restart. Such a backend is
-     * missing from our view, and still regards the old process as its {@code coordinator}. The restart is recognized by
-     * a new load balancer at the same address.
+     * Returns whether {@code member} is a backend that still follows a dead coordinator. A coordinator counts as dead
+     * if a new load balancer in our view has the same address.
      */
     private static boolean followsPredecessor(Address member, Address coordinator, View mine) {
         return !mine.containsMember(member)
@@ -254,8 +247,8 @@ final class PartitionMerger extends MERGE3 {
     }
 
     /**
-     * Returns whether {@code member} was left behind by its own coordinator, for example in a merge. The coordinator
-     * has moved on to our view ({@code mine}), but the member is still in {@code theirs}.
+     * Returns whether a member was left behind in a merge. In that case, its coordinator joined our view but the member
+     * did not.
      */
     private static boolean isLeftOut(Address member, ViewId theirs, View mine) {
         return !mine.containsMember(member)
@@ -292,8 +285,8 @@ final class PartitionMerger extends MERGE3 {
     }
 
     /**
-     * Handles a sender's view that differs from the local view. Only the part that can be trusted is recorded for the
-     * merge.
+     * Handles a received view that differs from ours. Saves it for the next merge, leaving out any part that cannot be
+     * trusted.
      */
     private void compare(Address sender, View theirs, View mine) {
         boolean restricted = rules.restricted(sender);
@@ -309,8 +302,8 @@ final class PartitionMerger extends MERGE3 {
     }
 
     /**
-     * Builds a substitute for the view that {@code member} reported. The substitute gets the member included in the
-     * merge, but does not let it lead the merge or bring in other members.
+     * Returns a minimal substitute for a member's reported view. The substitute lets the member join the merge, but not
+     * lead it or add other members.
      */
     private static View onlyItself(Address member, View theirs, View mine) {
         Address coordinator = mine.getCoord();
@@ -318,9 +311,9 @@ final class PartitionMerger extends MERGE3 {
         // Make sure that the id differs from our own view's id. Otherwise JGroups would treat the two views as equal,
         // even though their members differ.
         long number = id == mine.getViewId().getId() ? id - 1 : id;
-        // If the member does not know our coordinator, it would ignore the coordinator's messages. List it alone, so
-        // that the merge leader contacts it directly. JGroups must not pick the lone member as leader, so do this only
-        // if it is a backend and our coordinator is a load balancer.
+        // If the member does not know our coordinator, it will ignore the coordinator's messages. Listing the member
+        // alone makes the merge leader contact it directly. That could also make the member the leader, so do it only
+        // if the member is a backend and our coordinator is a load balancer.
         return !theirs.containsMember(coordinator)
                         && MemberAddress.isLoadBalancer(coordinator)
                         && !MemberAddress.isLoadBalancer(member)

@@ -6,14 +6,14 @@ import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Bounds the messages that wait for the thread of {@link MembershipDispatcher}, for each sender and in total.
- * Thread-safe.
+ * Limits the memory used by messages queued in the {@link MembershipDispatcher}. There is a limit per sender and a
+ * total limit. Thread-safe.
  */
 final class QueueBudget {
     /** Heap overhead of a queued message, in addition to its payload. */
     private static final int MESSAGE_OVERHEAD_BYTES = 256;
 
-    /** On a small heap, the total limit is the heap size divided by this number. */
+    /** On a small heap, queued messages are limited to 1/24 of the heap size. */
     private static final int HEAP_PART = 24;
 
     private final long senderBytes;
@@ -34,7 +34,7 @@ final class QueueBudget {
                 Math.min(senders * senderBytes, Runtime.getRuntime().maxMemory() / HEAP_PART));
     }
 
-    /** Returns the budget for members with the cluster secret: 2 MiB each and 8 MiB in total. */
+    /** Returns the queue budget for members that have the cluster secret: 2 MiB per member and 8 MiB in total. */
     static QueueBudget ofSecrets() {
         return new QueueBudget(WireLimits.MESSAGE_BYTES, 4);
     }

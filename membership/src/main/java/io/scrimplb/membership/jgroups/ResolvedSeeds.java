@@ -7,11 +7,11 @@ import java.util.Map;
 import org.jgroups.stack.IpAddress;
 
 /**
- * The most recently read seeds, with their host names resolved.
+ * The current seed list, with host names resolved.
  *
- * @param read whether the seeds have been read yet
- * @param bySeed the addresses of each seed, keyed by {@code host:port} in source order. An unresolvable name has an
- *     empty list
+ * @param read false until the list has been loaded
+ * @param bySeed maps each {@code host:port} seed to its addresses, in the original order. A name that cannot be
+ *     resolved has no addresses
  */
 record ResolvedSeeds(boolean read, Map<String, List<IpAddress>> bySeed) {
     /** The value before the seeds are first read. */

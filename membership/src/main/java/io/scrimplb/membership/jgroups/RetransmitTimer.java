@@ -7,8 +7,8 @@ import java.util.function.BooleanSupplier;
 import org.jgroups.util.TimeScheduler;
 
 /**
- * Runs a protocol's acknowledgement and retransmission task only after recent traffic, instead of continuously as
- * JGroups does. Thread-safe.
+ * Schedules the task that acknowledges and retransmits messages. JGroups' own timer runs all the time, whereas this
+ * timer stops when there is no traffic. Thread-safe.
  */
 final class RetransmitTimer {
     /**
@@ -24,10 +24,9 @@ final class RetransmitTimer {
     private final AtomicInteger runsLeft = new AtomicInteger();
 
     /**
-     * Creates a timer.
-     *
-     * @param runs the number of runs after the last message
-     * @param task returns whether any message is still missing or unacknowledged; must not block
+     * @param runs how many more times the task runs after traffic stops
+     * @param task the retransmission task, which must not block. It returns true if a message is still missing or
+     *     unacknowledged
      */
     RetransmitTimer(long intervalMillis, int runs, BooleanSupplier task) {
         this.intervalMillis = intervalMillis;

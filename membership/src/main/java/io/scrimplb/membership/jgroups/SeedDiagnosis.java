@@ -21,17 +21,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Logs why a member cannot find a cluster through its seeds. Seeds that fail for the same cause share one log line, and
- * a new line is logged when the cause changes. Causes that require a configuration change are logged at once. Other
- * causes are logged after a few seconds, because a load balancer may still be starting. Thread-safe.
+ * Logs why a member cannot find a cluster at its seed addresses. Thread-safe.
+ *
+ * <p>Seeds with the same error share one log line, and unchanged errors are not repeated. Configuration errors are
+ * logged at once. Other errors are logged after a few seconds, in case the load balancer is still starting.
  */
 final class SeedDiagnosis {
     private static final Logger LOG = LoggerFactory.getLogger(SeedDiagnosis.class);
     /** How long to search before logging an unreachable seed. */
     static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(4);
-    /**
-     * How long to search before warning that the member at a seed address answers but has not joined a cluster either.
-     */
+    /** The delay before warning that the member at a seed address has not joined any cluster. */
     private static final long NO_CLUSTER_NANOS = TimeUnit.SECONDS.toNanos(15);
 
     private static final ClusterProblem NAME_UNKNOWN = Kind.SEED_UNREACHABLE.of(
@@ -85,8 +84,8 @@ final class SeedDiagnosis {
     }
 
     /**
-     * Diagnoses the seeds when this member is in a cluster but other members are missing. Only configuration errors are
-     * logged.
+     * Checks the seed addresses for configuration errors and logs any that it finds. Called when this member has joined
+     * a cluster but some other members are missing.
      */
     synchronized void othersMissing(ResolvedSeeds seeds) {
         diagnose(seeds, 0);
@@ -102,8 +101,8 @@ final class SeedDiagnosis {
         if (!seeds.read()) {
             return Optional.of(Kind.JOIN_PENDING.of("the seeds have not been read yet"));
         }
-        // Ignore seeds whose names do not resolve. Some name servers list a load balancer only once it is ready, so the
-        // first load balancer would wait forever for its own name to appear.
+        // Ignore seed names that do not resolve. Some name servers list only load balancers that are ready. If
+        // readiness depended on the name, the first load balancer would never become ready.
         for (Map.Entry<String, List<IpAddress>> seed : seeds.bySeed().entrySet()) {
             for (IpAddress address : seed.getValue()) {
                 DialResult found = resultOf(address);
@@ -162,9 +161,10 @@ final class SeedDiagnosis {
     }
 
     /**
-     * Returns the explanation for a connection result, or empty if there is nothing to report yet.
+     * Explains why connecting to a seed failed. Returns empty if there is nothing to report yet.
      *
-     * @param wouldFound whether to mention that the result prevents this member from creating a cluster
+     * @param wouldFound whether this member is trying to create a new cluster. The message then also says if creating
+     *     one is ruled out
      */
     private Optional<ClusterProblem> cause(DialResult found, long searchedNanos, boolean wouldFound) {
         String detail = found.detail();

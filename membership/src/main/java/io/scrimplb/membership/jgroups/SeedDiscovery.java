@@ -40,14 +40,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Discovers other members through the seeds. It also tries the load balancers from earlier views, in case the seeds
- * cannot be read.
+ * Finds the cluster by contacting the seed addresses. Previously seen load balancers are also tried, in case the seed
+ * list is unavailable.
  *
- * <p>A backend searches until it finds a coordinator. It never creates a cluster, because it is of no use without a
- * load balancer.
+ * <p>A backend never creates a cluster. It searches until it finds a coordinator.
  *
- * <p>A load balancer creates a cluster if it finds no members. If it finds members but cannot join them, for example
- * because they use a different secret, it keeps searching.
+ * <p>A load balancer creates a cluster if it finds no other members. If it finds a cluster that it cannot join, for
+ * example because the secrets differ, it keeps searching.
  */
 final class SeedDiscovery extends Discovery {
     /** Thrown if this member is closed while joining. */
@@ -138,8 +137,8 @@ final class SeedDiscovery extends Discovery {
         if (!initial) {
             return super.findMembers(members, initial, async, timeout);
         }
-        // Keep searching until there is a result. The timeout parameter is ignored, because it is meant for the join
-        // request that follows.
+        // Search until there is a result. Ignore the timeout parameter, which is intended for joining rather than
+        // searching.
         long pause = PAUSE_MILLIS;
         long started = System.nanoTime();
         while (!givenUp) {
@@ -162,8 +161,10 @@ final class SeedDiscovery extends Discovery {
     }
 
     /**
-     * Waits for a coordinator to respond, and returns whether the search is over. A load balancer stops early if no
-     * response is possible.
+     * Waits for a response from a cluster coordinator. A load balancer stops waiting early if it can create the cluster
+     * itself.
+     *
+     * @return whether the search for a cluster is over
      */
     private boolean answered(Responses responses, long started) {
         if (role == Role.BACKEND) {
@@ -182,14 +183,14 @@ final class SeedDiscovery extends Discovery {
             }
             responses.waitFor(STEP_MILLIS);
         }
-        // No coordinator answered. If other members did, they have no cluster either, so end the search and let JGroups
-        // choose which member creates it.
+        // No coordinator answered, so any responses come from members that are also looking for a cluster. If there are
+        // such members, end the search and let JGroups pick a member to create the cluster.
         return !responses.isEmpty();
     }
 
     /**
-     * Returns whether this load balancer may stop searching and create a new cluster. It must wait while a seed could
-     * still answer. It also must not create a second cluster if it has found one that it cannot join.
+     * Returns whether this load balancer may stop searching and create a new cluster. Returns false while a seed could
+     * still answer. Also returns false if a cluster already exists but cannot be joined.
      */
     private boolean mayFound(long started) {
         long waited = System.nanoTime() - started;
@@ -299,7 +300,7 @@ final class SeedDiscovery extends Discovery {
         String line = addresses.isEmpty()
                 ? "looking for a load balancer, but the seed list is still empty"
                 : "looking for a load balancer at " + String.join(", ", addresses);
-        // Log the line only when it changes. Do not report an empty seed list before the seeds have been read.
+        // Skip the message if it is a repeat, or if the list is empty only because the seeds have not been loaded yet.
         if ((resolved.read() || !addresses.isEmpty()) && !line.equals(logged)) {
             logged = line;
             LOG.info(line);

@@ -63,12 +63,12 @@ final class SeedReader implements AutoCloseable {
     /**
      * Creates a reader.
      *
-     * @param overwritten whether this process also publishes seeds, in which case the publisher reports and overwrites
-     *     corrupt data
+     * @param overwritten whether this process also writes the seed list. If so, reporting and repairing a corrupt list
+     *     is left to the writer
      * @param longestSearchingMillis the maximum polling interval while searching
      * @param searching whether this member is searching for other members
      * @param whenRead called on the reader's thread after each poll; must not block
-     * @param trouble called once each time the source becomes unreadable
+     * @param trouble called at the start of each outage of the seed source
      */
     SeedReader(
             SeedProvider provider,

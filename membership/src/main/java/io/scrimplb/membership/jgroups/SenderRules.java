@@ -18,12 +18,16 @@ import org.jgroups.protocols.pbcast.GMS.GmsHeader;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Authorizes the messages of JGroups' membership protocol based on the sender's authenticated identity. No member may
- * join or leave on behalf of another. A member with a join token may join, leave and acknowledge, but may not introduce
- * other members. It may act as coordinator only for backends, and only while there is no load balancer. Thread-safe.
+ * Decides which JGroups membership messages to accept, based on the sender's authenticated identity. Thread-safe. The
+ * rules are:
  *
- * <p>To JGroups, a rejected message looks lost. The sender retransmits it, and it is accepted once the last load
- * balancer is gone.
+ * <ul>
+ * <li>No member may join or leave on behalf of another.
+ * <li>A member that uses a join token may not introduce other members.
+ * <li>A member that uses a join token may be the coordinator only while all members are backends.
+ * </ul>
+ *
+ * <p>A rejection need not be final, because JGroups retransmits the message.
  */
 final class SenderRules implements NettyTransport.Gate {
     private static final short DISCOVERY_ID = ClassConfigurator.getProtocolId(TCPPING.class);
@@ -98,8 +102,8 @@ final class SenderRules implements NettyTransport.Gate {
     }
 
     /**
-     * Keeps members with join tokens from spreading false addresses through discovery. Returns false for a discovery
-     * response. A discovery request is accepted, but the sender's description of itself is removed from it.
+     * Prevents a member that uses a join token from spreading false addresses. Its discovery responses are rejected,
+     * and its discovery requests are stripped of their payload.
      */
     private static boolean acceptableToDiscovery(Message message) {
         PingHeader discovery = message.getHeader(DISCOVERY_ID);

@@ -27,8 +27,8 @@ final class SilenceTracker<M> {
     private static final long NOT_ASKED = -1;
 
     /**
-     * The most silence that one check can add. A longer gap between checks means that this process was paused, which
-     * must not count against other members.
+     * Each check adds at most 500 ms to a member's silence. If more time has passed, this process was probably paused,
+     * which is not the member's fault.
      */
     private static final long MAX_STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
@@ -43,11 +43,11 @@ final class SilenceTracker<M> {
     }
 
     /**
-     * Finds the members that need a heartbeat request. Call this twice a second.
+     * Finds the members that have been silent long enough to need a ping. Call this twice a second.
      *
-     * @param watched the members to track; any others are forgotten
-     * @param quietMillis how long a member may be silent before a heartbeat is requested
-     * @return for each such member, the milliseconds since its first unanswered request
+     * @param watched the members to track; all others are forgotten
+     * @param quietMillis the silence threshold for each member
+     * @return the members to ping, each mapped to the milliseconds since its first unanswered ping
      */
     Map<M, Long> findQuiet(Collection<M> watched, ToLongFunction<M> quietMillis, long nowNanos) {
         long passed = Math.min(nowNanos - checkedNanos, MAX_STEP_NANOS);

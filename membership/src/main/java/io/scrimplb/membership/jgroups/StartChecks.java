@@ -20,10 +20,10 @@ final class StartChecks {
     private StartChecks() {}
 
     /**
-     * Without a secret, the cluster port may only be bound to an address that strangers cannot reach; see {@link
-     * PrivateAddresses}. That excludes the wildcard address.
+     * Checks that an unsecured cluster port is bound to a {@linkplain PrivateAddresses private address}, where
+     * outsiders cannot reach it. The wildcard address does not count as private.
      *
-     * @param secured whether this member has a secret or a join token
+     * @param secured whether this member has a secret or a join token. If so, any address is allowed
      * @throws MembershipException if the address is refused
      */
     static void checkBindAddress(InetAddress address, boolean secured) throws MembershipException {
@@ -43,11 +43,12 @@ final class StartChecks {
     }
 
     /**
-     * Triggers JGroups' lookup of this machine's host name, and returns a warning if the lookup was slow. JGroups
-     * performs the lookup when its first class is loaded. We never use the result, but the lookup cannot be disabled.
-     * If the name is not in the hosts file and no name server responds, it takes about eleven seconds.
+     * Initializes JGroups, and returns a warning if its host name lookup was slow.
      *
-     * @param first a task that must run before any other use of JGroups' classes
+     * <p>JGroups always resolves the local host name during class loading, although we do not need the result. The
+     * lookup can take eleven seconds if DNS is down and the name is missing from the hosts file.
+     *
+     * @param first a task that must run before JGroups is used
      */
     static Optional<String> lookUpHostName(Runnable first) {
         long started = System.nanoTime();

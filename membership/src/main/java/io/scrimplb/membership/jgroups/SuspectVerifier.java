@@ -8,7 +8,10 @@ import org.jgroups.Address;
 import org.jgroups.conf.ClassConfigurator;
 import org.jgroups.protocols.VERIFY_SUSPECT2;
 
-/** JGroups' final liveness check of suspected members, with a timer that runs only while there are suspects. */
+/**
+ * Verifies that suspected members are really dead. Unlike the JGroups superclass, this class runs no timer while there
+ * are no suspects.
+ */
 final class SuspectVerifier extends VERIFY_SUSPECT2 {
     private boolean planned;
 
@@ -28,8 +31,8 @@ final class SuspectVerifier extends VERIFY_SUSPECT2 {
     }
 
     /**
-     * Schedules the check that declares unresponsive suspects dead. The delay is 1.5 times the timeout, which matches
-     * the average delay of JGroups' own timer.
+     * Schedules the next check of suspected members. The check declares a member dead if it has been silent for too
+     * long. The delay of 1.5 timeouts matches JGroups' average.
      */
     private synchronized void plan() {
         if (running && !planned && !suspects.isEmpty()) {

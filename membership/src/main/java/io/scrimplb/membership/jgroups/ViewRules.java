@@ -10,19 +10,22 @@ import org.jgroups.View;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Validates views received from members with join tokens, so that they cannot forge members. Such a view must contain
- * no load balancers, and only members known from the local view or an open connection. Thread-safe.
+ * Validates views sent by members that joined with a token, to keep out forged members. Such a view may list only
+ * backends that are already in our view or connected to us. Thread-safe.
  */
 final class ViewRules {
     /**
-     * Maximum number of members with join tokens, so that they cannot fill the cluster and lock out members with the
-     * secret. Merging two partitions can overshoot this limit.
+     * Maximum number of members that joined with a token. The limit keeps room in the cluster for members that have the
+     * cluster secret. Merging two partitions can overshoot the limit.
      */
     static final int MAX_RESTRICTED = 500;
-    /** When a member with a join token sends a view, its view id may be at most this far ahead of the current id. */
+    /**
+     * Maximum amount by which a received view id may exceed our own. The limit applies to senders that joined with a
+     * token.
+     */
     private static final long MAX_RESTRICTED_STEP = 1_000;
 
-    /** How far a member with a join token can raise the id of the view in one merge. */
+    /** Maximum increase of the view id in one merge. The limit applies to members that joined with a token. */
     static final long MAX_MERGE_STEP = 100_000;
 
     private final Function<UUID, @Nullable RemoteMember> peers;
@@ -45,7 +48,10 @@ final class ViewRules {
         return peer == null || peer.restricted();
     }
 
-    /** Returns whether all given members are backends known from the local view or an open connection. */
+    /**
+     * Returns whether every given member is a known backend. A backend is known if it is in our view or connected to
+     * us.
+     */
     boolean plausible(Address @Nullable [] members, @Nullable View own) {
         if (members == null) {
             return true;
@@ -69,24 +75,21 @@ final class ViewRules {
                 .toList();
     }
 
-    /** Returns whether a view id from a member with a join token is close enough to the current id. */
+    /** Returns whether the view id {@code number} exceeds our own view id by at most {@code MAX_RESTRICTED_STEP}. */
     boolean near(long number, @Nullable View own) {
         return own == null || number <= own.getViewId().getId() + MAX_RESTRICTED_STEP;
     }
 
-    /**
-     * Returns whether {@code number} is low enough to accept as the id of a merged view from a member with a join
-     * token; see {@link #MAX_MERGE_STEP}.
-     */
+    /** Returns whether the view id {@code number} exceeds our own view id by at most {@link #MAX_MERGE_STEP}. */
     boolean withinOneMerge(long number, @Nullable View own) {
         return own == null || number <= own.getViewId().getId() + MAX_MERGE_STEP;
     }
 
     /**
-     * Returns another member's view for use in a merge. If that member has a join token, the view id is capped.
+     * Returns a member's view for use in a merge, capping its id if the member joined with a token.
      *
-     * <p>View ids can only increase, so without the cap an attacker could block all future views by reporting the
-     * maximum id. An honest partition whose id is far ahead can still merge; it just takes several rounds.
+     * <p>View ids must increase, so an attacker could block all future views by reporting the maximum id. The cap only
+     * slows down legitimate merges.
      */
     View withBelievableId(Address member, View theirs, View own) {
         long highest = own.getViewId().getId() + MAX_MERGE_STEP;

@@ -1,12 +1,12 @@
 /**
- * The cluster: the JGroups protocol stack, discovery through seeds, failure detection, and the messages between
- * members. Start at {@link io.scrimplb.membership.jgroups.JGroupsMembership}.
+ * Implements the cluster with JGroups, including discovery, failure detection and messaging. Start at {@link
+ * io.scrimplb.membership.jgroups.JGroupsMembership}.
  *
- * <p>The {@code Bounded*} classes extend JGroups' protocols to validate what other members send and to limit the memory
- * it uses. Each keeps its superclass's protocol id, so the message headers are unchanged.
+ * <p>The {@code Bounded*} classes add input validation and memory limits to JGroups' protocols. They keep the original
+ * protocol IDs, so the wire format is unchanged.
  *
- * <p>JGroups threads never wait for our code. Views and messages are handled on the thread of {@code
- * MembershipDispatcher}, and seed sources are read on the thread of {@code SeedReader}.
+ * <p>JGroups threads never wait for our code. {@code MembershipDispatcher} handles views and messages on its own
+ * thread, and {@code SeedReader} reads seeds on another.
  */
 @NullMarked
 package io.scrimplb.membership.jgroups;

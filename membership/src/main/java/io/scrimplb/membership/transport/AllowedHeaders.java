@@ -23,9 +23,10 @@ import org.jgroups.protocols.pbcast.NakAckHeader2;
 import org.jgroups.protocols.pbcast.STABLE;
 
 /**
- * Reads the message headers of the protocols in our stack, and refuses all others. A number in the frame selects the
- * class of a header, and some of JGroups' classes are dangerous: AuthHeader loads a class by a name from the frame and
- * runs its constructor, EncryptHeader allocates as many bytes as the frame says. Stateless.
+ * Reads JGroups message headers, accepting only those of the protocols that we use. Stateless.
+ *
+ * <p>The sender chooses each header's class, and some JGroups classes are dangerous. AuthHeader instantiates any class
+ * that the sender names. EncryptHeader allocates as much memory as the sender asks for.
  */
 final class AllowedHeaders {
     /** Maximum number of headers per message. Our messages have three. */
@@ -80,8 +81,7 @@ final class AllowedHeaders {
     }
 
     /**
-     * A merge header that rejects an INFO message without a view id. Such a message would break the JGroups task that
-     * compares views to detect partitions.
+     * A MERGE3 header that requires a view ID in INFO messages. A missing ID would break JGroups' partition detection.
      */
     private static final class CheckedMergeHeader extends MERGE3.MergeHeader {
         @Override

@@ -34,8 +34,8 @@ final class BlackHoleDetector {
     static final int SMALL_BYTES = 1_200;
 
     /**
-     * Number of consecutive TCP retransmission timeouts after which packets are assumed to be dropped. Three timeouts
-     * take about 1.5 s, so the fault is detected before the member is suspected at 2.5 s.
+     * Number of consecutive TCP retransmission timeouts that indicate dropped packets. Three take about 1.5 s, well
+     * within the 2.5 s heartbeat timeout.
      */
     private static final int TIMEOUTS = 3;
 
@@ -79,7 +79,10 @@ final class BlackHoleDetector {
         private static final int HEX = 16;
         private static final HexFormat DIGITS = HexFormat.of().withUpperCase();
 
-        /** Prefix of an IPv4-mapped address (RFC 4291, 2.5.5.2), which Java's sockets have for IPv4. */
+        /**
+         * Prefix of an IPv4-mapped IPv6 address (RFC 4291, 2.5.5.2). Java's IPv4 connections appear in this form in the
+         * socket table.
+         */
         private static final String IPV4_MAPPED = "0000000000000000FFFF0000";
 
         /** Linux's minimum initial retransmission timeout, which doubles on each retry. */
@@ -94,9 +97,8 @@ final class BlackHoleDetector {
         }
 
         /**
-         * Looks up the send queues of the given connections in the kernel's socket table. The table lists every
-         * connection on the host, so remote clients can make it very large. It is therefore streamed, and reading stops
-         * once all given connections have been found.
+         * Looks up the given connections' send queues in the kernel's socket table. The table can be huge, so reading
+         * stops as soon as all are found.
          *
          * @param lines the lines of {@code /proc/net/tcp} or {@code /proc/net/tcp6}
          */
@@ -130,7 +132,10 @@ final class BlackHoleDetector {
                     Integer.parseInt(fields[TIMEOUTS], HEX));
         }
 
-        /** Formats an address as a little-endian kernel does, with the bytes of each 32-bit word reversed. */
+        /**
+         * Formats an address as it appears in {@code /proc/net/tcp} on a little-endian machine. The bytes of each
+         * 32-bit word are reversed.
+         */
         private static String hex(InetSocketAddress address) {
             byte[] bytes = address.getAddress().getAddress();
             StringBuilder text = new StringBuilder();

@@ -8,11 +8,11 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadFactory;
 
 /**
- * Event loops that survive an {@link OutOfMemoryError}. A peer can cause that error, because JGroups sizes its buffers
- * from lengths in received messages.
+ * Event loops that keep running after an {@link OutOfMemoryError}.
  *
- * <p>Netty would terminate the loop's thread, and this member would drop out of the cluster. These loops keep running
- * instead. The kernel reports any unhandled I/O events again.
+ * <p>A peer can cause this error by declaring a huge length in a message, because JGroups allocates a buffer of that
+ * length. Netty's standard loop would then terminate, and this member would drop out of the cluster. Continuing loses
+ * no I/O events, because the kernel reports unhandled events again.
  */
 final class ClusterEventLoops extends MultiThreadIoEventLoopGroup {
     ClusterEventLoops(int count, ThreadFactory threads, IoHandlerFactory io) {

@@ -9,11 +9,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * A listening socket that survives an {@link OutOfMemoryError}. Netty closes the socket if it has no memory to accept a
- * connection, and no member can connect any more. This one stays open and accepts the next connection. See {@link ClusterEventLoops}.
+ * A listening socket that stays open after an {@link OutOfMemoryError}. Netty's standard socket closes if memory runs
+ * out while accepting a connection, which would lock out all other members. See also {@link ClusterEventLoops}.
  */
 final class ClusterServerChannel extends NioServerSocketChannel {
-    /** How long to stop accepting after a failure. Otherwise the pending connections would cause a busy loop. */
+    /** How long to pause after accept() fails. Without a pause, retrying would be a busy loop. */
     private static final long PAUSE_MILLIS = 1_000;
 
     ClusterServerChannel() {
@@ -40,8 +40,9 @@ final class ClusterServerChannel extends NioServerSocketChannel {
     }
 
     /**
-     * Sets up accepted connections in place of Netty's own acceptor. After a failure, Netty's acceptor stops accepting
-     * and sets a timer to resume. If there is no memory for that timer, it never resumes.
+     * Sets up accepted connections. This class replaces Netty's acceptor, which can get stuck when memory runs out.
+     * After a failure, Netty pauses accepting and then schedules a timer to resume. If the timer cannot be allocated,
+     * the pause never ends.
      */
     private static final class Acceptance extends ChannelInboundHandlerAdapter {
         private final Consumer<Channel> prepare;

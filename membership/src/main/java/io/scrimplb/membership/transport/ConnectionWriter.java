@@ -21,13 +21,16 @@ final class ConnectionWriter {
 
     private static final int MAX_WAITING_BYTES = 2 * 1024 * 1024;
 
-    /** Netty's heap overhead for an unsent frame, which far exceeds the size of a short frame. */
+    /**
+     * The heap memory that Netty needs to track one unsent frame. For a short frame, this overhead is far larger than
+     * the frame itself.
+     */
     static final int FRAME_OVERHEAD_BYTES = 256;
 
     /**
-     * A message queued until the connection is open.
+     * A message that is waiting for the connection to open.
      *
-     * @param to the only member that may receive it, or null for any member
+     * @param to the intended recipient, or null for any member
      */
     record Waiting(@Nullable UUID to, byte[] message) {}
 
@@ -35,7 +38,7 @@ final class ConnectionWriter {
     private final Deque<Waiting> waiting = new ArrayDeque<>();
     private int waitingBytes;
 
-    /** Total size of the messages that are queued, or written but not yet sent. */
+    /** Total size of the unsent messages, both in this writer's queue and in the channel's buffer. */
     private final AtomicInteger unsentBytes = new AtomicInteger();
 
     private volatile long bigMessageNanos;
@@ -61,10 +64,7 @@ final class ConnectionWriter {
         channel.writeAndFlush(frame(channel, message)).addListener(ChannelFutureListener.CLOSE);
     }
 
-    /**
-     * Sends raw content that is not a {@link ControlMessage} as a control frame, and then closes the connection. May be
-     * called on any thread.
-     */
+    /** Sends raw bytes in a control frame, then closes the connection. May be called on any thread. */
     void sendLast(Channel channel, byte[] content) {
         channel.writeAndFlush(Frames.encode(channel.alloc(), Frames.CONTROL, content, 0, content.length))
                 .addListener(ChannelFutureListener.CLOSE);
@@ -106,7 +106,7 @@ final class ConnectionWriter {
     }
 
     /**
-     * Returns the {@link System#nanoTime} at which a message needing a large packet was last written, or 0 if none was.
+     * Returns when the last large message was written, as a {@link System#nanoTime} value, or 0 if there has been none.
      * May be called on any thread.
      */
     long bigMessageNanos() {
@@ -114,9 +114,10 @@ final class ConnectionWriter {
     }
 
     /**
-     * Queues a message until the connection is open, or drops it and returns false if the queue is full.
+     * Queues a message until the connection is open.
      *
-     * @param to the only member that may receive it, or null for any member
+     * @param to the intended recipient, or null for any member
+     * @return false if the queue is full and the message was dropped
      */
     boolean sendWhenOpen(@Nullable UUID to, byte[] message) {
         if (waiting.size() >= MAX_WAITING
@@ -129,7 +130,7 @@ final class ConnectionWriter {
         return true;
     }
 
-    /** Sends the queued messages that the given member may receive, in order, and drops the rest. */
+    /** Sends the queued messages to {@code member}, in order. Messages addressed to a different member are dropped. */
     void sendWaiting(Channel channel, UUID member) {
         releaseWaitingBytes();
         for (Waiting next = waiting.poll(); next != null; next = waiting.poll()) {

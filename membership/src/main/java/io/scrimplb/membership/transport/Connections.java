@@ -24,8 +24,8 @@ final class Connections {
     private static final long OPEN_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     /**
-     * Maximum memory for partly received frames, across all connections. Once it is exceeded, a peer outside the
-     * cluster view is disconnected if it sends a partial frame.
+     * Maximum total size of incomplete frames on all connections. Once the limit is exceeded, a peer that leaves a
+     * frame incomplete is disconnected. Members of the cluster view are exempt.
      */
     private static final long MAX_PARTIAL_BYTES = 8L * 1024 * 1024;
 
@@ -47,10 +47,10 @@ final class Connections {
         /** Called when a member's last connection has ended for any reason. */
         void disconnected(RemoteMember member);
 
-        /** Returns whether a member is in the view, in which case its connections are kept open. */
+        /** Returns whether a member is in the cluster view. Connections to such members are kept open. */
         boolean isViewed(RemoteMember member);
 
-        /** Returns a member's advertised address, or null if it is not in the view. */
+        /** Returns a member's advertised address, or null if the member is not in the cluster view. */
         @Nullable
         InetSocketAddress addressInView(UUID member);
 
@@ -110,7 +110,10 @@ final class Connections {
         return open.all();
     }
 
-    /** Returns a member's advertised address, or null if it is not in the view. May be called on any thread. */
+    /**
+     * Returns a member's advertised address, or null if the member is not in the cluster view. May be called on any
+     * thread.
+     */
     @Nullable
     InetSocketAddress addressInView(UUID member) {
         Events to = events;
@@ -123,7 +126,10 @@ final class Connections {
         return to == null ? List.of() : to.backendsInView();
     }
 
-    /** Returns an open connection to the address or to a member that advertises it, or null if there is none. */
+    /**
+     * Returns an open connection to {@code address}, or null if there is none. Looks first at the addresses that we
+     * dialed, then at the addresses that connected members advertise.
+     */
     @Nullable
     MemberConnection at(InetSocketAddress address) {
         MemberConnection dialled = dials.openTo(address);
@@ -153,7 +159,7 @@ final class Connections {
         opening.add(connection);
     }
 
-    /** Registers a new incoming connection. If too many are in the handshake, one of them is closed. */
+    /** Registers a new incoming connection. If too many handshakes are in progress, aborts one handshake. */
     void accepted(MemberConnection newcomer, InetAddress from) {
         opening.add(newcomer);
         MemberConnection victim = newcomers.enter(newcomer, from);
@@ -185,7 +191,7 @@ final class Connections {
         }
     }
 
-    /** Adjusts the count of buffered bytes of incomplete frames. The argument may be negative. */
+    /** Updates the total size of partially received frames. Pass a negative value to subtract. */
     void addPartialBytes(int more) {
         partialBytes += more;
     }

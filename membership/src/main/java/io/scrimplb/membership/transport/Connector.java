@@ -17,8 +17,8 @@ final class Connector {
     private static final int CONNECT_MILLIS = 3_000;
 
     /**
-     * If a connection attempt took this long to fail, it may be retried at once, because it has already lasted as long
-     * as the longest backoff.
+     * If a connection attempt takes this long to fail, the retry needs no backoff. The attempt has already lasted as
+     * long as the longest backoff.
      */
     private static final long WAITED_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -77,9 +77,10 @@ final class Connector {
     }
 
     /**
-     * Handles a failed connection attempt. If messages piled up during a slow attempt, retries at once with the newest
-     * of them. Otherwise the retry would wait for the next message, and a quiet member would be slow to notice that the
-     * network has recovered.
+     * Handles a failed connection attempt. Normally we do not retry until the next message is sent.
+     *
+     * <p>If the attempt was slow and messages piled up, we retry at once with the newest message. This speeds up
+     * recovery for members that rarely send messages.
      */
     private void unreachable(
             InetSocketAddress address, DialAttempts.Dial dial, MemberConnection failed, Throwable cause) {

@@ -20,8 +20,8 @@ import java.util.UUID;
 import java.util.regex.Pattern;
 
 /**
- * Converts control messages to JSON and back. Ignores unknown fields, so that versions can share a cluster, and refuses
- * unknown types. Stateless and thread-safe.
+ * Converts control messages to and from JSON. Unknown message types are rejected. Unknown fields are ignored, so that
+ * different releases can share a cluster. Stateless and thread-safe.
  */
 final class ControlCodec {
     /** Name of this protocol in ALPN. */

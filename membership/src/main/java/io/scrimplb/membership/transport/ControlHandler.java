@@ -35,10 +35,7 @@ final class ControlHandler extends ChannelInboundHandlerAdapter {
     private final int generation;
     private boolean begun;
 
-    /**
-     * The peer, if it has connected to request a credential rather than to join the cluster. Reset to null when its
-     * request arrives.
-     */
+    /** Set if the peer has connected only to request a credential. Reset to null when the request arrives. */
     private @Nullable Applicant applicant;
 
     /** The peer's identity from the TLS handshake. Null before the handshake and in a cluster without a secret. */
@@ -253,10 +250,8 @@ final class ControlHandler extends ChannelInboundHandlerAdapter {
     }
 
     /**
-     * Returns whether the target address of an outgoing connection belongs to this host.
-     *
-     * <p>Such an address must not be taken as the member's real location. A local port may be forwarded to another
-     * machine, for example by this load balancer on behalf of a tenant.
+     * Returns whether an address that we connected to belongs to this host. If so, the address says nothing about where
+     * the member runs, because a local port can be forwarded to another machine.
      */
     static boolean isOfThisHost(@Nullable InetAddress dialled) {
         try {

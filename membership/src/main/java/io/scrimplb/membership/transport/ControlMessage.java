@@ -8,12 +8,12 @@ import java.util.List;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** The messages in control frames, with which two members open and close a connection. */
+/** A message for opening or closing a connection between members. Sent in a control frame. */
 sealed interface ControlMessage {
     /**
      * A member's description of itself.
      *
-     * @param id the member id, which its certificate authenticates if the cluster has a secret
+     * @param id the member ID. In a cluster with a secret, the ID is verified against the member's certificate
      * @param address the advertised address
      */
     record Self(UUID id, Role role, String name, InetSocketAddress address) {}
@@ -32,8 +32,8 @@ sealed interface ControlMessage {
      * The response that accepts a hello.
      *
      * @param version the negotiated protocol version
-     * @param certificate a DER certificate with which a member that joined with a token authenticates from now on; null
-     *     for other members
+     * @param certificate a DER certificate for the recipient to use instead of its join token; null if the recipient
+     *     did not join with a token
      */
     record Welcome(int version, @JsonProperty("member") Self self, byte @Nullable [] certificate)
             implements ControlMessage {}
@@ -46,7 +46,7 @@ sealed interface ControlMessage {
     record Refused(RefusalReason reason, String detail) implements ControlMessage {}
 
     /**
-     * Delivers renewed certificates for the key that the sender used in the handshake.
+     * Delivers the sender's renewed certificate chain. The sender's key is the same as in the handshake.
      *
      * @param chain the DER certificates, leaf first
      */

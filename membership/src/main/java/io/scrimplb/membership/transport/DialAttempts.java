@@ -105,9 +105,9 @@ final class DialAttempts {
     }
 
     /**
-     * Returns whether the last attempt to connect to {@code address} failed, or the current one is taking too long.
+     * Returns whether connecting to the address has failed or is taking too long.
      *
-     * @param beforeNanos an attempt that started before this time should have its TCP connection by now
+     * @param beforeNanos the cutoff time. An unfinished attempt that started earlier is taking too long
      */
     boolean failing(InetSocketAddress address, long beforeNanos) {
         Dial dial = dials.get(address);
@@ -129,8 +129,8 @@ final class DialAttempts {
 
     /** Records that the TCP connection is established but the peer has not responded yet. */
     void connected(InetSocketAddress address) {
-        // Record CONNECTED only if there is no earlier result. Until this handshake finishes, a result such as "wrong
-        // secret" tells the operator more.
+        // Do not overwrite an earlier result. An error such as "wrong secret" is more useful to the operator than
+        // "connected".
         results.putIfAbsent(address, DialResult.of(DialResult.Outcome.CONNECTED));
     }
 

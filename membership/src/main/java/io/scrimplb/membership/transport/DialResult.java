@@ -26,7 +26,7 @@ public record DialResult(Outcome outcome, String detail) {
         ITSELF,
         /** The peer does not speak the cluster protocol. */
         NOT_A_MEMBER,
-        /** The peer belongs to a cluster with a different name, which is given in the detail. */
+        /** The peer belongs to a different cluster. The {@code detail} field holds that cluster's name. */
         OTHER_CLUSTER,
         /** The peer supports only incompatible protocol versions, which are given in the detail. */
         OTHER_VERSION,
@@ -46,8 +46,8 @@ public record DialResult(Outcome outcome, String detail) {
         MEMBER;
 
         /**
-         * Returns whether this outcome indicates an existing cluster that this member cannot join. Creating a second
-         * cluster would cause a split.
+         * Returns whether a cluster exists but has refused this member. The member must then not create a second
+         * cluster of its own.
          */
         public boolean forbidsFounding() {
             return switch (this) {
@@ -57,8 +57,8 @@ public record DialResult(Outcome outcome, String detail) {
         }
 
         /**
-         * Returns whether a member of this cluster could be at the address. An overloaded member may look like a
-         * non-member.
+         * Returns whether the dialed address might belong to another member of this cluster. Returns true even for a
+         * missing or invalid response, because the member could be overloaded.
          */
         public boolean mayBeAMember() {
             return switch (this) {

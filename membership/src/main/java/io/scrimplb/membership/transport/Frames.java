@@ -3,7 +3,10 @@ package io.scrimplb.membership.transport;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 
-/** The frame format: a four-byte big-endian length, followed by that many bytes, of which the first is the kind of the frame. */
+/**
+ * Defines the frame format: a four-byte big-endian length, a one-byte kind, and the content. The length covers the kind
+ * and the content.
+ */
 final class Frames {
     /** Size of the frame header: four bytes for the length and one for the kind. */
     static final int HEADER_BYTES = 5;
@@ -12,8 +15,8 @@ final class Frames {
     static final int MAX_MESSAGE_BYTES = 256 * 1024;
 
     /**
-     * Maximum message size for a member that uses a join token and is not in the view yet. Such a member only needs to
-     * send a join request.
+     * Maximum size of a message from a member that is still joining with a token. At that stage, the member only needs
+     * to send a join request.
      */
     static final int MAX_NEWCOMER_BYTES = 16 * 1024;
 

@@ -10,15 +10,11 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limits the number of incoming connections that are still in the handshake. At the limit, each new connection evicts a
- * pending one. The victim comes from the source with the most pending connections. It is that source's least advanced
- * connection, or the oldest in a tie.
+ * Limits the number of incoming connections with unfinished handshakes. Not thread-safe.
  *
- * <p>A flood therefore evicts only its own connections, and one source cannot lock out the others. A client gets
- * through if it completes its handshake before the flood has replaced all pending connections.
- *
- * <p>This resembles OpenSSH's MaxStartups (sshd_config(5)), which chooses the victim at random instead. Not
- * thread-safe.
+ * <p>At the limit, each new connection evicts a pending connection from the busiest source address. This way, a flood
+ * from one address cannot lock out other clients. Within that source, the connection that has made the least progress
+ * is evicted, or the oldest in a tie.
  *
  * @param <C> the connection type
  */

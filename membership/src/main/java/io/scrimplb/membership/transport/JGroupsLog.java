@@ -7,7 +7,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Forwards JGroups' log messages to SLF4J at reduced levels. Its warnings appear at DEBUG, under its own logger names.
+ * Forwards JGroups' log messages to SLF4J at reduced levels. For example, a warning is logged at DEBUG. The logger
+ * names are unchanged.
  *
  * <p>JGroups logs many warnings and errors for routine events, such as a closed connection or a late response. Our own
  * classes log the state changes that matter.

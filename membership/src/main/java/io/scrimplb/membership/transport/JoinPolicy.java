@@ -103,8 +103,7 @@ final class JoinPolicy {
         Instant now = clock.instant();
         if (grant.joinsUntil().isPresent()
                 && now.isAfter(grant.joinsUntil().get().plus(CLOCK_TOLERANCE))) {
-            // Leave the current time out of the refusal text. A refusal is logged whenever its text changes, so every
-            // retry would be logged.
+            // Do not include the current time in the message, or the log could not suppress duplicates.
             return Decision.refuse(
                     RefusalReason.TOKEN_EXPIRED,
                     "since " + grant.joinsUntil().get() + ", according to the other member's clock");

@@ -22,30 +22,29 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Detects broken links and routes around them before JGroups suspects a member. Methods must be called on the event
- * loop unless stated otherwise.
+ * Detects a broken link to a peer and finds a detour, before JGroups suspects the peer of having failed. Methods must
+ * be called on the event loop unless stated otherwise.
  *
  * <ol>
- * <li>A connection that receives nothing after a write is pinged. Heartbeats keep a working connection from going
- * quiet.
- * <li>If the ping is unanswered or no connection can be made, other members are asked whether they can reach the
- * member. This is the indirect probe of SWIM (Das, Gupta and Motivala, 2002).
- * <li>If the member answers a probe, a connection is opened through that {@link Relays relay}.
- * <li>The direct connection is retried continually. Once it works, the relayed connection is closed.
+ * <li>If the peer stays silent after a write, ping it.
+ * <li>If the ping or a connection attempt fails, probe the peer through other members. This is the indirect probe of
+ * SWIM (Das, Gupta and Motivala, 2002).
+ * <li>If a probe gets through, use the member that forwarded it as a {@link Relays relay}.
+ * <li>Keep retrying the direct link, and stop using the relay once the link works.
  * </ol>
  *
- * <p>A connection with an unanswered ping is closed, because TCP's retransmission backoff would take many seconds to
- * notice that the network has recovered.
+ * <p>A connection is closed when its ping times out. After an outage, reconnecting is much faster than waiting for TCP
+ * to retransmit.
  */
 final class LinkMonitor {
     private static final Logger LOG = LoggerFactory.getLogger(LinkMonitor.class);
 
-    /** The interval at which {@link #check} must be called. An idle network has no other timer. */
+    /** The interval at which {@link #check} must be called. */
     static final long CHECK_MILLIS = 500;
 
     /**
-     * The shorter check interval that applies when a member has just become unreachable and a relay is being sought. It
-     * still leaves time for a late direct response to make the relay unnecessary.
+     * The delay between checks when a relay search has just started. During this delay, a slow direct connection may
+     * still respond.
      */
     private static final long SOON_MILLIS = 50;
 
@@ -58,27 +57,24 @@ final class LinkMonitor {
     /** How long to wait for a direct TCP connection before probing relays. */
     private static final long CONNECT_NANOS = TimeUnit.MILLISECONDS.toNanos(400);
 
-    /**
-     * How often other members are asked whether they can relay, during the first seconds after a member becomes
-     * unreachable.
-     */
+    /** Interval between probes during the first seconds of a search for a relay. */
     private static final long PROBE_NANOS = TimeUnit.MILLISECONDS.toNanos(150);
 
     /**
-     * How often other members are asked whether they can relay, once the first seconds have brought no success. Also
-     * the time allowed for connecting through one relay before the next is tried.
+     * Interval between probes once a relay search has left its fast initial phase. Also used as the timeout for
+     * connecting through a relay.
      */
     private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /**
-     * How long the search for a relay runs at full speed before it slows down. The search is also abandoned if nothing
-     * is sent to the unreachable member for this long.
+     * Two durations of a relay search: the length of its fast initial phase, and its idle timeout. A search is idle
+     * while there is nothing to send.
      */
     private static final long SEARCH_NANOS = TimeUnit.SECONDS.toNanos(3);
 
     /**
-     * How many members are asked at once whether they can relay. After {@code ROUNDS} attempts, different members are
-     * asked.
+     * Number of candidate relays that are probed in parallel. The candidates are replaced after {@code ROUNDS}
+     * attempts.
      */
     private static final int RELAYS_ASKED = 3;
 
@@ -90,30 +86,30 @@ final class LinkMonitor {
      */
     private static final int BACKENDS_DIALLED = 2;
 
-    /** The direct link to a member counts as broken once a relay has been in use for this long. */
+    /** How long a relay must be in use before the direct link counts as broken. */
     private static final long BROKEN_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /**
-     * Grace period before a broken link is reported for a member that has never had a direct connection. A member
-     * behind NAT cannot be dialled, so it has to open the connection. That can take a while: the member may wait a
-     * second before retrying, and the first TLS handshakes of a new process can take several seconds.
+     * How long to wait for the first direct connection with a member before reporting a broken link.
+     *
+     * <p>A member behind NAT must open the connection itself, which can be slow. The member may pause for a second
+     * between attempts, and a new process can need several seconds for its first TLS handshakes.
      */
     private static final long NEVER_LINKED_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     /**
-     * Idle time between two load balancers after which a heartbeat is requested. It is short because they depend on
-     * each other for every change.
+     * How long a connection between load balancers may be idle before a heartbeat is requested. A dead load balancer
+     * must be noticed quickly, because every change involves all load balancers.
      */
     private static final long QUIET_LOAD_BALANCERS_MILLIS = 1_000;
 
     /**
-     * Idle time on a backend's connection after which a heartbeat is requested. This is longer than the idle time
-     * between two load balancers. Detecting a dead backend is less urgent, because load balancers already avoid its
-     * endpoints as soon as client requests fail or stall.
+     * How long a backend's connection may be idle before a heartbeat is requested. A long interval is acceptable,
+     * because failing client requests also reveal a dead backend.
      */
     private static final long QUIET_BACKEND_MILLIS = 3_000;
 
-    /** The search for a relay to one member. */
+    /** An ongoing search for a member that can relay traffic to an unreachable member. */
     private static final class Search {
         private final long beganNanos;
         private final int firstRelay = ThreadLocalRandom.current().nextInt(Short.MAX_VALUE);
@@ -140,7 +136,7 @@ final class LinkMonitor {
     private final Relays relays;
     private final Map<UUID, Search> searches = new HashMap<>();
 
-    /** The connected members that have, or once had, a direct connection. */
+    /** The connected members that have had a direct connection at some point. Some may be using a relay now. */
     private final Set<UUID> linked = new HashSet<>();
 
     private long checkedNanos = System.nanoTime();
@@ -176,8 +172,8 @@ final class LinkMonitor {
     }
 
     /**
-     * Returns how long {@code connection} may be idle before it is pinged. For a member of the view, the ping is
-     * delayed by one check interval, so that the regular heartbeat gets its chance first.
+     * Returns how long a connection may be idle before it is pinged. For a current cluster member, the time is long
+     * enough that a regular heartbeat usually arrives first.
      */
     private long pingAfterNanos(MemberConnection connection) {
         return !connections.isViewed(connection.peer())
@@ -191,8 +187,8 @@ final class LinkMonitor {
     }
 
     /**
-     * Starts or extends the search for a relay to a member. Called when a message is waiting for that member and a
-     * direct connection is still being attempted.
+     * Records that a message is waiting for a member that is not connected yet. Starts or continues looking for a
+     * relay, in case the direct connection fails.
      */
     void unconnected(UUID member, InetSocketAddress address) {
         long now = System.nanoTime();
@@ -306,8 +302,9 @@ final class LinkMonitor {
     }
 
     /**
-     * Starts looking for a third member that can relay messages to {@code member}, or keeps the current search alive.
-     * Returns null between two backends, which do not use relays.
+     * Starts or prolongs the search for a relay that can reach {@code member}.
+     *
+     * @return the search, or null if this process and {@code member} are both backends
      */
     private @Nullable Search search(UUID member, long now) {
         if (!usesRelays(member)) {
@@ -348,7 +345,7 @@ final class LinkMonitor {
         }
         List<Relays.Route> routes = new ArrayList<>(search.routes.values());
         search.routes.clear();
-        // Shuffle, so that a relay that responds quickly but forwards nothing is not chosen every time.
+        // The fastest relay to respond may still fail to forward messages. Shuffle to give other relays a chance.
         Collections.shuffle(routes);
         routes.sort(Comparator.comparing(route -> route.relay().restricted()));
         for (Relays.Route route : routes) {
@@ -379,8 +376,8 @@ final class LinkMonitor {
     }
 
     /**
-     * Returns the relays to probe. Load balancers are preferred because they are connected to all members. Backends are
-     * added after the first round, or if there is no load balancer.
+     * Returns the candidate relays. The first attempt uses only load balancers, if there are any, because they are
+     * connected to all members. Later attempts also use backends.
      */
     private List<RemoteMember> candidates(UUID member, Search search) {
         List<RemoteMember> loadBalancers = new ArrayList<>();
@@ -401,8 +398,8 @@ final class LinkMonitor {
     }
 
     /**
-     * Picks a few members of {@code all} to try as relays. The same ones are picked several times in a row, because
-     * they may first have to connect to the unreachable member.
+     * Picks a few members to try as relays. The selection stays the same for several attempts, which gives each
+     * candidate time to connect to the destination.
      */
     private static List<RemoteMember> some(List<RemoteMember> all, Search search) {
         Collections.rotate(all, search.firstRelay + search.rounds / ROUNDS * RELAYS_ASKED);

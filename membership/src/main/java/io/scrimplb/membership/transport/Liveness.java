@@ -1,9 +1,11 @@
 package io.scrimplb.membership.transport;
 
 /**
- * Tracks when a connection last received data and whether the peer answers pings. Only one ping is outstanding at a
- * time, so a relay cannot stockpile responses and deliver them after the peer has died. Times are {@link
- * System#nanoTime} values. Not thread-safe.
+ * Tracks when a connection last received data, and whether the peer answers pings. Times are {@link System#nanoTime}
+ * values. Not thread-safe.
+ *
+ * <p>Only one ping may be outstanding. Otherwise a malicious relay could save up responses and use them to make a dead
+ * peer look alive.
  */
 final class Liveness {
     private long readNanos = System.nanoTime();

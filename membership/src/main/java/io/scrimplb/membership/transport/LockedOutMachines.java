@@ -32,8 +32,8 @@ final class LockedOutMachines {
         List<TrustPort.LockedOut> known = list(nowNanos);
         Attempt before = attempts.get(key);
         if (before != null) {
-            // Keep the name from the machine's first attempt. The name is self-reported, so the machine could otherwise
-            // trigger a new alert each time by changing it.
+            // Keep the name from the first attempt. Otherwise a machine could trigger endless alerts by reporting a new
+            // name each time.
             attempts.put(key, new Attempt(before.machine(), nowNanos));
         } else if (known.size() < MAX_MACHINES
                 && known.stream()
@@ -46,7 +46,7 @@ final class LockedOutMachines {
         }
     }
 
-    /** Removes a machine from the list once it has connected successfully, for example with a new token. */
+    /** Records that a machine has connected successfully and is no longer locked out. */
     synchronized void accepted(String name, String address) {
         attempts.values()
                 .removeIf(one -> one.machine().name().equals(name)

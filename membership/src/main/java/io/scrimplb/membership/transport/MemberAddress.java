@@ -15,12 +15,12 @@ import org.jgroups.Address;
 import org.jgroups.util.ExtendedUUID;
 
 /**
- * Encodes a member's role, name and network address in its JGroups address, so that no separate lookup is needed. The
- * encoding is sent in views and must be compact: a 1-byte role, a 2-byte port, a 1-byte length, a 4- or 16-byte IP
- * address, and the name.
+ * Encodes a member's role, name and network address in its JGroups address, so that no separate lookup is needed. Every
+ * cluster view carries these addresses, so the encoding is compact: a 1-byte role, a 2-byte port, a 1-byte length, a 4-
+ * or 16-byte IP address, and the name.
  *
- * <p>Load balancer ids sort before backend ids. When several members start at once, JGroups expects the lowest id to
- * create the cluster. Backends never do that, so all members would wait if a backend had the lowest id.
+ * <p>When several members start at once, JGroups waits for the member with the lowest id to create the cluster. Only a
+ * load balancer can create a cluster, so load balancers get lower ids than backends.
  */
 public final class MemberAddress {
     /** Maximum length of a name in UTF-8 bytes. Longer names are truncated. */
@@ -33,10 +33,10 @@ public final class MemberAddress {
     private MemberAddress() {}
 
     /**
-     * Creates the address of a member.
+     * Creates a member's JGroups address.
      *
-     * @param unique 128 bits that no other member has, random or derived from its certificate. The first bit is
-     *     replaced by the role
+     * @param unique a UUID that is random or derived from the member's certificate. Its top bit is overwritten to
+     *     encode the role
      */
     public static ExtendedUUID create(UUID unique, Role role, String name, InetSocketAddress advertised) {
         UUID id = id(unique, role);
@@ -53,7 +53,7 @@ public final class MemberAddress {
         return address;
     }
 
-    /** Returns the member id, which is {@code unique} with its first bit replaced by the role. */
+    /** Builds a member ID by encoding the role in the top bit of the given UUID. */
     public static UUID id(UUID unique, Role role) {
         long high = unique.getMostSignificantBits();
         return new UUID(
@@ -61,7 +61,7 @@ public final class MemberAddress {
                 unique.getLeastSignificantBits());
     }
 
-    /** Decodes the member from a JGroups address. Returns empty if the address is not in this format. */
+    /** Extracts the member's details from a JGroups address. Returns empty if the details are missing or malformed. */
     public static Optional<Member> decode(Address address) {
         if (!(address instanceof ExtendedUUID extended)) {
             return Optional.empty();
@@ -103,7 +103,8 @@ public final class MemberAddress {
     }
 
     /**
-     * Returns whether the role matches the id. Only the id is authenticated; the rest of an address could be forged.
+     * Returns whether the role claimed in an address matches the role encoded in the member id. The id is
+     * authenticated, whereas the rest of the address could be forged.
      */
     private static boolean roleFits(org.jgroups.util.UUID id, byte role) {
         return id.getMostSignificantBits() < 0 == (role == LOAD_BALANCER);

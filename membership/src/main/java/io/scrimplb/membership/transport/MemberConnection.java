@@ -24,14 +24,14 @@ final class MemberConnection {
     private static final long CLOSE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     /**
-     * How long after sending a large message the connection is watched for signs that the network drops large packets.
-     * This is longer than it takes to remove a silent member from the cluster.
+     * How long to watch for packet loss after sending a large message. This is longer than the cluster takes to drop a
+     * silent member.
      */
     private static final long RECENT_NANOS = TimeUnit.SECONDS.toNanos(15);
 
     /**
-     * Rate limit for answering pings and relay frames from a member with a join token: a burst of 100, then 50 per
-     * second.
+     * Limits replies to pings and relay frames: a burst of 100, then 50 per second. Applies only if the peer joined
+     * with a token.
      */
     static final int ANSWER_BURST = 100;
 
@@ -211,8 +211,8 @@ final class MemberConnection {
     }
 
     /**
-     * Marks the connection as open once the handshake has identified the peer as {@code member}. If the connection is
-     * relayed and the relay had named someone else, it is closed instead.
+     * Marks the connection as open after the handshake has identified the peer. A relayed connection is closed instead
+     * if {@code member} is not the peer that the relay announced.
      */
     void opened(RemoteMember member) {
         if (circuit != null && !circuit.circuit().member().equals(member.id())) {
@@ -247,10 +247,7 @@ final class MemberConnection {
         ended();
     }
 
-    /**
-     * Gives up ownership of the channel without closing it, so that it can become a tunnel. Returns false if the
-     * connection is no longer in the handshake.
-     */
+    /** Releases the channel for use as a tunnel, leaving it open. Returns false if the handshake has already ended. */
     boolean detach() {
         if (state != State.OPENING) {
             return false;

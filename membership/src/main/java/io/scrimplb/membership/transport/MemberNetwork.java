@@ -105,7 +105,7 @@ public final class MemberNetwork implements AutoCloseable {
         }
     }
 
-    /** Sets a task that the event loop runs twice a second. It must not block. */
+    /** Sets a task to run twice a second on the event loop. The task must not block. */
     public void onSweep(Runnable task) {
         afterSweep = task;
     }
@@ -131,8 +131,8 @@ public final class MemberNetwork implements AutoCloseable {
     }
 
     /**
-     * Returns whether {@code at} is known to belong to a member of the current view, including this one. The answer
-     * comes from earlier connection attempts, so it also covers addresses that no member advertises.
+     * Returns whether the address is known to lead to a current member, including this process. The answer is based on
+     * past connections rather than on advertised addresses.
      */
     public boolean leadsIntoView(InetSocketAddress at) {
         UUID member = connections.dials().memberAt(at);
@@ -141,9 +141,10 @@ public final class MemberNetwork implements AutoCloseable {
     }
 
     /**
-     * Returns the local addresses whose loss would keep other members from connecting, and so deserves a warning. There
-     * are none if the port is bound to all addresses. A backend has none either, because it opens its connections
-     * itself.
+     * Returns the local addresses to monitor. If such an address disappears, other members can no longer connect.
+     *
+     * <p>The set is empty if the port is bound to all addresses. It is also empty on a backend, which does not rely on
+     * incoming connections.
      */
     private static Set<InetAddress> listenAddresses(MembershipSpec spec) {
         return spec.role() == Role.BACKEND || spec.bindAddress().isAnyLocalAddress()
@@ -245,8 +246,8 @@ public final class MemberNetwork implements AutoCloseable {
     }
 
     /**
-     * Says goodbye to all members and frees the port. Blocks for at most half a second. Not to be called on the event
-     * loop.
+     * Gracefully closes all member connections and releases the port. Blocks for at most half a second. Must not be
+     * called on the event loop.
      */
     @Override
     public void close() {
@@ -278,10 +279,10 @@ public final class MemberNetwork implements AutoCloseable {
     }
 
     /**
-     * Sends a message to a member. Connects to it first if there is no connection. Never blocks; a message that cannot
-     * be sent is dropped.
+     * Sends a message to a member, connecting first if necessary. Never blocks. The message is dropped if it cannot be
+     * sent.
      *
-     * @param to null for whichever member answers at that address
+     * @param to the recipient's ID, or null to accept any member at the given address
      */
     void send(@Nullable UUID to, InetSocketAddress at, byte[] message, int offset, int length) {
         MemberConnection connection = to == null ? null : connections.with(to);

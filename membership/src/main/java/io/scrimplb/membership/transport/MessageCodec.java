@@ -29,10 +29,7 @@ final class MessageCodec {
     private static final short VERIFY_ID = ClassConfigurator.getProtocolId(VERIFY_SUSPECT2.class);
     private static final short DISCOVERY_ID = ClassConfigurator.getProtocolId(TCPPING.class);
 
-    /**
-     * Minimum size of an entry in a discovery response, which has flags but no address, name, physical address or
-     * member list.
-     */
+    /** Minimum size of an entry in a discovery response: a flags byte and four empty fields. */
     private static final int MIN_DISCOVERED_BYTES = 1 + 1 + 1 + 1 + 2;
 
     private MessageCodec() {}
@@ -84,8 +81,8 @@ final class MessageCodec {
     }
 
     /**
-     * Returns false if {@code message} says "I am alive" in the name of anyone but its sender, {@code from}. Such a
-     * forgery could keep a dead member in the cluster.
+     * Returns false if the message is an "I am alive" reply sent on behalf of another member. Such a forgery could keep
+     * a dead member in the cluster.
      */
     private static boolean speaksForItself(Message message, Address from) throws IOException, ClassNotFoundException {
         Header verify = message.getHeader(VERIFY_ID);
@@ -101,8 +98,8 @@ final class MessageCodec {
     }
 
     /**
-     * Returns whether a discovery response is long enough for the entry count in its first four bytes. JGroups
-     * allocates memory based on that count.
+     * Checks a discovery response's entry count against the message length. A forged count could make JGroups allocate
+     * too much memory.
      */
     private static boolean discoveryLengthFits(Message message) {
         if (message.getHeader(DISCOVERY_ID) == null || !message.hasArray()) {

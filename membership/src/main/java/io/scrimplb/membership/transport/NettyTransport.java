@@ -108,7 +108,7 @@ public final class NettyTransport extends TP {
 
     @Override
     protected void handleConnect() {
-        // The header with the cluster name is not needed: the members compared the names when they connected.
+        // Omit the cluster name from messages. The name was already checked in the connection handshake.
         header = null;
     }
 
@@ -242,9 +242,8 @@ public final class NettyTransport extends TP {
                     && message.getHeader(HEARTBEAT_ID) != null
                     && !message.hasPayload()
                     && !gate.suspects(from)) {
-                // Handle the heartbeat on the event loop, which is faster than waking another thread. A heartbeat from
-                // a suspected member takes the normal path, because clearing the suspicion takes locks that could block
-                // the event loop.
+                // Handle the heartbeat on the event loop, to avoid waking another thread. A heartbeat from a suspected
+                // member takes the slow path, because clearing the suspicion could block.
                 up_prot.up(message);
                 return;
             }
@@ -261,8 +260,7 @@ public final class NettyTransport extends TP {
                 urgent = false;
             }
             if (!msg_processing_policy.process(message, urgent) && urgent) {
-                // JGroups had no free thread and dropped the urgent message, so release what was reserved for it. An
-                // ordinary message would have been queued instead.
+                // JGroups drops an urgent message if no thread is free. Release the dropped message's reservations.
                 budget.leaveUrgent(from.id());
                 budget.leave(from.id(), bytes);
             }
@@ -273,8 +271,8 @@ public final class NettyTransport extends TP {
         public void connected(RemoteMember peer) {
             gate.connected(peer);
             if (started && viewed.containsKey(peer.id())) {
-                // A new connection shows that the member is alive, so cancel any suspicion. A pending liveness check
-                // may have been lost with the previous connection and would never be answered.
+                // A new connection shows that the member is alive, so cancel any suspicion. Do not wait for JGroups'
+                // liveness check, which may have been lost with the old connection.
                 VERIFY_SUSPECT2 verification = getProtocolStack().findProtocol(VERIFY_SUSPECT2.class);
                 thread_pool.execute(() -> verification.unsuspect(peer.address()));
             }
@@ -286,8 +284,8 @@ public final class NettyTransport extends TP {
             if (!started || viewed.containsKey(peer.id())) {
                 return;
             }
-            // Schedule a cleanup for this peer, which is not in the view. JGroups would keep its state until the next
-            // view change, which may be days away.
+            // This peer is not in the view, so schedule the removal of its state. JGroups itself cleans up only at the
+            // next view change, which may be days away.
             getTimer().schedule(() -> forget(peer), FORGET_MILLIS, TimeUnit.MILLISECONDS);
         }
 

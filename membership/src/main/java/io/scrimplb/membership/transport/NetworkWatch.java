@@ -19,13 +19,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks for network faults that no connection reports: this host has lost an address, or a path drops
- * big packets. Has a thread of its own, because these checks are slow on a host with many interfaces or connections.
+ * Detects two silent network faults: the loss of a local address, and a path that drops large packets. The checks run
+ * on their own thread, because they are slow on a host with many interfaces or connections.
  */
 final class NetworkWatch implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(NetworkWatch.class);
 
-    /** While nothing looks wrong, the network is checked only once in this many calls to {@code sweep}. */
+    /** The number of {@code sweep} calls per network check while nothing looks wrong. */
     private static final int CALM_SWEEPS = 4;
 
     private final EventLoop loop;
@@ -47,10 +47,8 @@ final class NetworkWatch implements AutoCloseable {
     private int sweeps;
 
     /**
-     * Creates the watch.
-     *
-     * @param listenAddresses the cluster port's addresses on which other members depend; empty if it listens on all
-     *     addresses
+     * @param listenAddresses the local addresses at which other members reach the cluster port; empty if the port is
+     *     bound to all addresses
      */
     NetworkWatch(EventLoop loop, Connections connections, Set<InetAddress> listenAddresses) {
         this.loop = loop;
@@ -68,8 +66,8 @@ final class NetworkWatch implements AutoCloseable {
         private final Predicate<InetAddress> onThisHost;
 
         /**
-         * The addresses that were on this host's interfaces at the last check. Only these can be reported as lost. This
-         * avoids false alarms for addresses that work without being on an interface, as with Linux AnyIP.
+         * The addresses found on this host's interfaces at the last check. Other addresses are never reported as lost,
+         * because some work without an interface (Linux AnyIP).
          */
         private Set<InetAddress> had = Set.of();
 
@@ -99,9 +97,10 @@ final class NetworkWatch implements AutoCloseable {
     }
 
     /**
-     * Starts a background check for network faults if one is due. After an unanswered ping the check runs at once: if
-     * this host has lost its address, it should reconnect before other members take it for dead. Must be called on the
-     * event loop.
+     * Starts a background check for network faults if one is due. Must be called on the event loop.
+     *
+     * <p>An unanswered ping triggers a check immediately. If this host has lost its address, it must reconnect before
+     * its peers declare it dead.
      */
     void sweep() {
         long now = System.nanoTime();

@@ -12,15 +12,17 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The open connections, grouped by member. Two members that connect to each other simultaneously have two connections
- * for a while. Both are read, and each side sends on the newer one. Methods must be called on the event loop unless
- * stated otherwise.
+ * The open connections, grouped by member. Methods must be called on the event loop unless stated otherwise.
+ *
+ * <p>If two members connect to each other at the same time, they briefly have two connections. They receive on both and
+ * send on the newer one.
  */
 final class OpenConnections {
     /** Maximum number of connected members that are not in the view, such as joining members. */
     private static final int MAX_STRANGERS = 512;
     /**
-     * Maximum number of connections per member: one from each side, one undetected broken connection, and one spare.
+     * Maximum number of connections per member. This allows for one in each direction, one that has died unnoticed, and
+     * one spare.
      */
     private static final int MAX_OF_ONE = 4;
     /** Timeout for receiving a complete frame. */
@@ -143,10 +145,10 @@ final class OpenConnections {
     }
 
     /**
-     * Returns whether {@code connection} duplicates another to the same member and should be closed by this side.
+     * Returns whether this member should close the connection as a duplicate.
      *
-     * <p>If each member opened one, the connection opened by the lower id survives. If this member opened both, the
-     * newer survives. The choice between a direct and a relayed connection is left to {@link LinkMonitor}.
+     * <p>If each member opened a connection, the member with the higher id closes its own. If this member opened both,
+     * it closes the older one. A direct and a relayed connection are not duplicates; see {@link LinkMonitor}.
      */
     private boolean isSpare(MemberConnection connection, long now) {
         if (!connection.dialled() || now - connection.openedNanos() < DOUBLE_NANOS) {

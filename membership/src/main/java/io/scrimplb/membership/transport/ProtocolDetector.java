@@ -7,13 +7,16 @@ import io.netty.util.ReferenceCountUtil;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The first pipeline handler until the connection is open. It distinguishes TLS from plain frames by the first byte, so
- * that members with and without a secret can report why they cannot connect. It also limits the bytes received during
- * the handshake. Runs on the event loop.
+ * Checks a connection's first byte to see whether the peer uses TLS. Members use TLS only if they have a cluster
+ * secret. The check gives a clear error when just one side has a secret.
+ *
+ * <p>This handler also limits the bytes received during the handshake. It stays first in the pipeline until the
+ * handshake ends. Runs on the event loop.
  */
 final class ProtocolDetector extends ChannelInboundHandlerAdapter {
     /**
-     * Maximum number of bytes received before a connection is open. The TLS handshake and hello need less than 4,000.
+     * Maximum number of bytes that a peer may send during connection setup. A normal setup takes less than 4,000 bytes,
+     * including TLS.
      */
     static final int MAX_BYTES = 32 * 1024;
 
@@ -82,8 +85,8 @@ final class ProtocolDetector extends ChannelInboundHandlerAdapter {
     }
 
     /**
-     * Fails the connection because only one side has a secret. The refusal is sent as a plain frame, even by a member
-     * with a secret.
+     * Rejects the connection because one side has a cluster secret and the other does not. Any refusal message is sent
+     * unencrypted.
      */
     private void refuse() {
         boolean secured = tunnels != null;

@@ -3,12 +3,12 @@ package io.scrimplb.membership.transport;
 import org.jgroups.Version;
 
 /**
- * The protocol versions that a program supports. Two programs are compatible if their ranges overlap and the major and
- * minor version of JGroups are the same. They use the highest version that both support.
+ * The range of cluster protocol versions that a member supports. Two members are compatible if their ranges overlap and
+ * their JGroups versions differ at most in the patch level. They use the highest common protocol version.
  *
- * @param least lowest version of the cluster's protocol
- * @param greatest highest version of the cluster's protocol
- * @param stream version of JGroups; patch releases can read each other's messages
+ * @param least the lowest supported protocol version
+ * @param greatest the highest supported protocol version
+ * @param stream the JGroups version
  */
 public record ProtocolVersions(int least, int greatest, String stream) {
     /** The versions that this program supports. */

@@ -26,7 +26,10 @@ final class ReadSizes extends AdaptiveRecvByteBufAllocator {
         maxMessagesPerRead(1);
     }
 
-    /** Switches to larger reads for a connection that becomes a tunnel and leaves the cluster's event loop. */
+    /**
+     * Switches to larger reads. Called when a connection becomes a tunnel. Tunnels run on other event loops, where
+     * large reads cannot delay heartbeats.
+     */
     void forBulk() {
         factor = BULK_FACTOR;
         maxMessagesPerRead(BULK_FACTOR);

@@ -8,11 +8,11 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 
 /**
- * Limits the received messages queued for JGroups' threads, per sender and in total, because JGroups' own queues are
- * unbounded. A message that does not fit is dropped, and JGroups requests a retransmission. Thread-safe.
+ * Limits the size of JGroups' receive queues, which are otherwise unbounded. There is a limit per sender and a total
+ * limit. A message that does not fit is dropped, and JGroups requests a retransmission. Thread-safe.
  *
- * <p>A sender's queue can stall when JGroups has no free thread, and only a new message restarts it. A stalled queue
- * therefore accepts one extra message even when it is full.
+ * <p>A sender's queue can stall when JGroups has no free thread. Only a new message restarts the queue, so a stalled
+ * queue accepts one extra message even when full.
  */
 final class ReceiveBudget {
 
@@ -23,7 +23,7 @@ final class ReceiveBudget {
     static final long SENDER_BYTES = Math.min(4L << 20, TOTAL_BYTES / 2);
     /** The limit per sender with a join token, equal to two maximum-size frames. */
     static final long TOKEN_SENDER_BYTES = 2L * Frames.MAX_MESSAGE_BYTES;
-    /** The combined limit for all senders with join tokens, which leaves room for other senders. */
+    /** Senders with join tokens share a quarter of the budget, so that they cannot crowd out other senders. */
     static final long TOKENS_BYTES = TOTAL_BYTES / 4;
     /** Heap overhead of a queued message, in addition to its payload. */
     static final int MESSAGE_OVERHEAD_BYTES = 256;

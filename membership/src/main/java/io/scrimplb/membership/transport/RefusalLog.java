@@ -46,7 +46,7 @@ final class RefusalLog {
         LOG.debug("refused {}: {}", from, reason);
     }
 
-    /** Logs the refusals since the last summary, unless that was less than a minute ago. */
+    /** Logs a summary of the newly refused connections, at most once a minute. */
     void log() {
         long now = System.nanoTime();
         long fresh = count.sum() - logged;

@@ -19,12 +19,11 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Connects two members through a third member when their direct link is broken. This class implements both the relay
- * and the two ends. Must be used on the event loop.
+ * Connects two members through a third member, the relay, when their direct link is broken. At least one of the two
+ * must be a load balancer. All three members use this class. Confined to the event loop.
  *
- * <p>A relay only forwards frames between direct connections and keeps no circuit state. The two ends perform their own
- * TLS handshake, so the relay cannot read, modify or replay their traffic. Even a member with a join token can
- * therefore act as a relay. One end must be a load balancer, because backends do not depend on each other.
+ * <p>A relay just forwards frames and keeps no state. TLS runs end to end, so a relay cannot read, modify or replay the
+ * traffic. This makes it safe to relay through a member that has only a join token.
  */
 final class Relays {
     /**
@@ -47,14 +46,12 @@ final class Relays {
      */
     private static final int MAX_OF_ONE = 2;
 
-    /**
-     * Maximum number of relayed connections (circuits) through one relay, if the relaying member joined with a token.
-     */
+    /** Maximum number of connections through a relay that joined the cluster with a token. */
     static final int MAX_THROUGH_TOKEN = 8;
 
     /**
-     * Maximum total number of relayed connections. Relays that joined with a token have a separate quota of this size,
-     * so that they cannot crowd out trusted relays.
+     * Maximum number of relayed connections. The limit applies separately to trusted relays and to relays that joined
+     * with a token, so neither group can crowd out the other.
      */
     private static final int MAX_CIRCUITS = 1_024;
 
@@ -62,9 +59,8 @@ final class Relays {
     private static final long PROBE_CIRCUIT = 0;
 
     /**
-     * A dummy source address shared by all incoming relayed connections. When too many handshakes are pending, those
-     * from the busiest address are closed first. A flood of relayed connections therefore evicts only other relayed
-     * connections.
+     * The dummy source address of all relayed connections. The handshake limit evicts connections from the busiest
+     * address first. Sharing one address keeps a flood of relayed connections from evicting direct connections.
      */
     private static final InetAddress ALL_RELAYS = new InetSocketAddress(0).getAddress();
 
@@ -115,10 +111,12 @@ final class Relays {
     }
 
     /**
-     * Acts as the relay: forwards a frame from one member to another.
+     * Relays a frame from one member to another.
      *
-     * @return the destination's address, if a load balancer's probe could not be forwarded for lack of a connection.
-     *     The caller should connect there, so that the next probe gets through. Empty in all other cases
+     * <p>A load balancer's probe cannot be relayed if there is no connection to the recipient yet. The caller should
+     * then connect, so that the next probe gets through.
+     *
+     * @return the address to connect to, or empty if no new connection is needed
      */
     Optional<InetSocketAddress> forward(MemberConnection from, RelayFrame frame) {
         RemoteMember sender = from.peer();
@@ -133,8 +131,8 @@ final class Relays {
             send(sender.id(), Frames.FROM_RELAY, RelayFrame.of(Type.CLOSE, frame.member(), frame.circuit()));
         }
         if (frame.type() == Type.PROBE && fromLoadBalancer && !sender.restricted() && address != null) {
-            // Have the caller connect to the destination. If this relay is a backend, it normally has no connection to
-            // other backends.
+            // We are not connected to the probe's destination, so ask the caller to connect. This is common, because
+            // backends do not normally connect to each other.
             return Optional.of(address);
         }
         return Optional.empty();
@@ -158,8 +156,8 @@ final class Relays {
     void received(MemberConnection from, RelayFrame frame) {
         RemoteMember relay = from.peer();
         Circuit circuit = new Circuit(relay.id(), frame.member(), frame.circuit());
-        // Believe the relay's report of the peer's address only if the relay has the cluster secret. A tenant may
-        // announce endpoints at its own address, so a forged address would widen its permissions.
+        // Trust the reported peer address only if the relay has the cluster secret. A forged address could let a tenant
+        // announce endpoints on someone else's machine.
         Route route = new Route(relay, frame.member(), relay.restricted() ? null : frame.seenAt());
         End end = ends.get(circuit);
         boolean ofOpenCircuit = end != null && (frame.type() == Type.DATA || frame.type() == Type.CLOSE);
@@ -221,8 +219,8 @@ final class Relays {
     }
 
     private void open(Route route, Circuit circuit, boolean dialled) {
-        // The relay reports the member's address. Ignore that address if it belongs to this host, because it may mean a
-        // different host from the relay's point of view.
+        // Ignore the address reported by the relay if it would point to this host. For example, 127.0.0.1 really means
+        // the relay's host.
         InetAddress seenAt = ControlHandler.isOfThisHost(route.seenAt()) ? null : route.seenAt();
         RelayedChannel channel =
                 new RelayedChannel(circuit, dialled, seenAt, frame -> send(circuit.relay(), Frames.TO_RELAY, frame));

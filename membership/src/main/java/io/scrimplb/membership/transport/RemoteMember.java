@@ -12,12 +12,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * The member at the other end of an open connection.
  *
- * @param advertised the address that it advertises to other members
- * @param address its JGroups address
- * @param grant the permissions in its certificate
- * @param credential the credential with which it authenticated
- * @param remote the connection's remote IP address. Null if unknown, or if a member with a join token was dialled at a
- *     local address
+ * @param advertised the member's advertised address
+ * @param address the member's JGroups address
+ * @param grant the permissions in the member's certificate
+ * @param credential the credential that the member presented
+ * @param remote the member's verified IP address, or null. For a member with a join token, an outgoing connection to
+ *     our own host does not count as verification
  */
 public record RemoteMember(
         UUID id,

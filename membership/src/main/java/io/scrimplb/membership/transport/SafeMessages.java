@@ -19,20 +19,20 @@ import org.jgroups.util.MutableDigest;
 import org.jgroups.util.SeqnoList;
 
 /**
- * Makes JGroups safe against hostile bytes. Stock JGroups runs {@code readObject} and no-argument constructors of any
- * class while it parses a frame, before it knows who sent it.
+ * Protects JGroups from malicious messages. By default, JGroups parses a frame before identifying the sender, and
+ * parsing can run any class's {@code readObject} method or no-argument constructor.
  *
- * <p>With this class installed, a message contains bytes, nothing, or one of the three records that JGroups' own
- * protocols exchange. Java deserialisation refuses every class. This applies to the whole process, because JGroups
- * keeps its factories in static fields.
+ * <p>This class disables Java deserialisation in JGroups. A message's payload must be empty, a byte array, or one of
+ * three types that JGroups needs internally. The restrictions are process-wide, because JGroups keeps its factories in
+ * static fields.
  */
 public final class SafeMessages extends MessageFactory {
     private static final String FILTER_PROPERTY = "jgroups.deserialization.filter";
     private static final String NOTHING = "!*";
 
     /**
-     * The resource that maps the type numbers in messages to classes. It replaces JGroups' defaults, which would let a
-     * peer instantiate any of 60 types and would load 120 classes at startup.
+     * A resource that maps JGroups type IDs to classes. JGroups' default mapping is too broad: it lets a peer
+     * instantiate 60 types, and loads 120 classes at startup.
      */
     static final String MAGIC_NUMBERS = "io/scrimplb/membership/transport/magic-numbers.xml";
 
@@ -67,7 +67,11 @@ public final class SafeMessages extends MessageFactory {
         };
     }
 
-    /** Returns the number of unread bytes in a frame. Any other kind of input is rejected. */
+    /**
+     * Returns the number of unread bytes in a received frame.
+     *
+     * @throws IOException if the input is not backed by a byte array
+     */
     static int remaining(DataInput in) throws IOException {
         if (in instanceof ByteArrayDataInputStream frame) {
             return frame.limit() - frame.position();
@@ -75,7 +79,10 @@ public final class SafeMessages extends MessageFactory {
         throw new IOException("messages can only be read from a frame");
     }
 
-    /** Returns the size of a message's payload, or 0 if the message has no array and was not read from a frame. */
+    /**
+     * Returns the size of a message's payload. The size is known for byte arrays and for received messages. Other
+     * messages count as 0.
+     */
     static int payloadBytes(Message message) {
         if (message instanceof ProtocolObject object) {
             return object.bytes;
@@ -134,14 +141,17 @@ public final class SafeMessages extends MessageFactory {
         }
     }
 
-    /** Contains a digest (STABLE) or a list of missing messages (NAKACK2, UNICAST3); other classes are refused. */
+    /**
+     * A message whose payload is restricted to the types that JGroups needs internally: digests (for STABLE) and lists
+     * of missing messages (for NAKACK2 and UNICAST3).
+     */
     private static final class ProtocolObject extends ObjectMessage {
         private static final short DIGEST = ClassConfigurator.getMagicNumber(Digest.class);
         private static final short MUTABLE_DIGEST = ClassConfigurator.getMagicNumber(MutableDigest.class);
         private static final short SEQNO_LIST = ClassConfigurator.getMagicNumber(SeqnoList.class);
         /**
-         * Maximum number of messages in a retransmission request, each of which costs a lookup. JGroups requests at
-         * most 1,024.
+         * Maximum number of messages that one retransmission request may ask for. Each message costs a lookup. JGroups
+         * asks for at most 1,024.
          */
         private static final int MAX_REQUESTED = 16 * 1024;
 
@@ -180,7 +190,8 @@ public final class SafeMessages extends MessageFactory {
         }
 
         /**
-         * Validates the bit count at the start of the list, because JGroups allocates and iterates over that many bits.
+         * Validates the declared size of a list of missing messages. JGroups trusts this size when it allocates and
+         * scans the list's bit set.
          */
         private static void checkSeqnoList(DataInput in) throws IOException {
             if (remaining(in) < Integer.BYTES || !(in instanceof ByteArrayDataInputStream frame)) {

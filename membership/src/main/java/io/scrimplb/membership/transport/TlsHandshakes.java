@@ -134,7 +134,7 @@ final class TlsHandshakes implements AutoCloseable {
     private static SslHandler handler(SSLEngine engine, Executor threads) {
         SslHandler handler = new SslHandler(engine, threads) {
             /**
-             * Ignores handshake tasks that fail after the peer has disconnected, which Netty would log with a stack
+             * Ignores handshake errors that occur after the peer has disconnected. Netty would otherwise log a stack
              * trace.
              */
             @Override
@@ -166,12 +166,12 @@ final class TlsHandshakes implements AutoCloseable {
                         : DialResult.Outcome.NOT_A_MEMBER;
             }
             if (cause instanceof RejectedExecutionException) {
-                // The handshake failed because our own threads were busy. All we know about the peer is that it
-                // accepted the connection.
+                // We had no free thread for the handshake, so the failure says nothing about the peer. Report only that
+                // connecting worked.
                 return DialResult.Outcome.CONNECTED;
             }
             if (refusesCertificate(cause)) {
-                // We trusted the peer's certificate, but it rejected ours, so it uses a different CA.
+                // The peer rejected our certificate, which means that it trusts a different CA.
                 return DialResult.Outcome.OTHER_SECRET;
             }
             cause = cause.getCause();

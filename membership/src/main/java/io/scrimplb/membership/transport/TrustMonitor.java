@@ -28,15 +28,17 @@ import org.jspecify.annotations.Nullable;
  * leave the cluster. All methods except those of {@link TrustPort} run on the event loop.
  */
 final class TrustMonitor implements TrustPort {
-    /** How long a connected member may keep using the old cluster secret after a rotation before it is disconnected. */
+    /**
+     * The grace period after a secret rotation. When it ends, members that still use the old secret are disconnected.
+     */
     static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private static final class Peer {
         VerifiedMember proof;
 
         /**
-         * Identifies which version of our own certificates the peer has seen. If they have changed since, the new ones
-         * must be sent to it.
+         * The version of this member's certificates that the peer last received. Used to detect when the peer needs an
+         * update.
          */
         int generation;
 
@@ -47,8 +49,8 @@ final class TrustMonitor implements TrustPort {
         boolean checked;
 
         /**
-         * When the peer was first found to be using an outdated cluster secret, which starts its grace period. Zero if
-         * it is up to date.
+         * The start of the peer's grace period for using an outdated cluster secret. Zero if the peer's secret is
+         * current.
          */
         long retiredNanos;
 

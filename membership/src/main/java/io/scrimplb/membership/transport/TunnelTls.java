@@ -24,8 +24,10 @@ import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLParameters;
 
 /**
- * Provides TLS for tunnels, using the cluster's certificates and BoringSSL if available. The JDK's encryption is fast
- * only with the optimizing compiler, which small processes disable. Stateless.
+ * Provides TLS for tunnels, using the cluster's certificates. Stateless.
+ *
+ * <p>BoringSSL is used if available. Small processes run without the JVM's optimizing compiler, which makes the JDK's
+ * own encryption slow.
  */
 final class TunnelTls {
     /** The ALPN name of the tunnel protocol. */
@@ -80,8 +82,8 @@ final class TunnelTls {
     }
 
     /**
-     * Verifies that the peer has the cluster secret. A backend with a join token also has a valid certificate, but must
-     * not gain access to this backend's applications.
+     * Verifies that the peer has the cluster secret. A valid certificate is not enough, because members with join
+     * tokens have certificates too. They must not reach this backend's applications.
      */
     private static final class LoadBalancerCheck extends ChannelInboundHandlerAdapter {
         private final Credentials credentials;

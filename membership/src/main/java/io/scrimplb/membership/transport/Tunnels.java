@@ -93,8 +93,8 @@ final class Tunnels implements TunnelPort {
             }
             channel.config().<ReadSizes>getRecvByteBufAllocator().forBulk();
             String member = MemberAddress.id(proof.memberId(), Role.BACKEND).toString();
-            // Deregister the channel, then hand it over in yet another task. This lets Netty's own queued task, which
-            // tells the handlers about the deregistration, run before the new owner takes over.
+            // After deregistering the channel, Netty queues a task to notify the handlers. Queue the handover behind
+            // that task, so that Netty is done before the new owner takes over.
             channel.deregister()
                     .addListener(done -> channel.eventLoop().execute(() -> {
                         to.accept(member, channel);
@@ -104,8 +104,9 @@ final class Tunnels implements TunnelPort {
     }
 
     /**
-     * Chooses the TLS engine for a tunnel, an enrollment or a member connection. It searches the raw ClientHello bytes
-     * for the ALPN protocol name instead of parsing them. A false match is safe, because the handshake then fails.
+     * Chooses a TLS engine according to the connection type: tunnel, enrollment or member. The type is found by
+     * searching the raw ClientHello bytes for an ALPN name. A false match is harmless, because the handshake then
+     * fails.
      */
     private final class EngineChoice extends SslClientHelloHandler<String> {
         EngineChoice(int maxHelloBytes) {

@@ -19,8 +19,8 @@ record CertificateSigner(X500Principal name, PrivateKey key) {
     private static final String DERIVATION_INFO = "P-256 scalar";
 
     /**
-     * Derives the key of the cluster's authority from the secret. The result is the same in every process and on every
-     * JDK. Takes up to half a second if a person chose the secret.
+     * Derives the cluster CA's key pair from the secret. Every process gets the same result, regardless of the JDK. For
+     * a passphrase, this takes up to half a second.
      */
     static KeyPair authorityKey(ClusterSecret secret) {
         byte[] material = secret.keyingMaterial();

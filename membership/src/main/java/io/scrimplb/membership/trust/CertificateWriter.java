@@ -13,10 +13,7 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import javax.security.auth.x500.X500Principal;
 
-/**
- * Creates X.509 certificates (RFC 5280, 4.1) of version 3 with the few fields that we need. The JDK can read
- * certificates, but has no public API to create them. Stateless.
- */
+/** Creates minimal X.509 v3 certificates (RFC 5280, 4.1). The JDK has no public API for this. Stateless. */
 final class CertificateWriter {
     /** ecdsa-with-SHA256 (RFC 5758, 3.2); no parameters. */
     static final String ECDSA_SHA256 = "1.2.840.10045.4.3.2";
@@ -27,8 +24,8 @@ final class CertificateWriter {
     /** X.509 numbers its versions from zero, so version 3 is encoded as 2. */
     private static final BigInteger VERSION_3 = BigInteger.TWO;
     /**
-     * Size of the random serial number, which must be positive and at most 20 bytes (RFC 5280, 4.1.2.2). It only makes
-     * certificates unique.
+     * Number of random bits in a serial number. Serial numbers must be unique, positive and at most 20 bytes long (RFC
+     * 5280, 4.1.2.2).
      */
     private static final int SERIAL_BITS = 127;
     /**

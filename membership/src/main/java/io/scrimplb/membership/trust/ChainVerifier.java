@@ -19,15 +19,10 @@ import javax.security.auth.x500.X500Principal;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Verifies certificate chains. Two kinds of chain are valid:
+ * Verifies certificate chains. A member's certificate must be signed by either a trusted authority or a join token. In
+ * the second case, the chain also contains the token's certificate, which must be signed by a trusted authority.
  *
- * <ul>
- * <li>A member certificate signed by the authority.
- * <li>A member certificate followed by the certificate of a join token. The token's key signs the member certificate,
- * and the authority signs the token's certificate.
- * </ul>
- *
- * <p>Host names and dates are ignored; {@link Grant#mayJoin} checks the one date that matters. Immutable.
+ * <p>Host names and validity dates are ignored. Token expiry is checked separately by {@link Grant#mayJoin}. Immutable.
  *
  * @param trusted the trusted authorities
  */
@@ -87,7 +82,7 @@ record ChainVerifier(List<ClusterAuthority> trusted) {
     }
 
     /**
-     * Verifies the certificate of a join token and returns the identity of its key's owner.
+     * Verifies a join token's certificate and returns the token holder's identity.
      *
      * @param certificate the untrusted certificate
      */
@@ -108,7 +103,7 @@ record ChainVerifier(List<ClusterAuthority> trusted) {
                 new CredentialRef(credential, authority.fingerprint()));
     }
 
-    /** Returns the {@link #memberId} of a key in the format of a {@link CredentialRef#id}. */
+    /** Derives a credential ID from a public key. The result is the member ID without hyphens. */
     static String keyId(PublicKey key) {
         return memberId(key).toString().replace("-", "");
     }
@@ -127,9 +122,8 @@ record ChainVerifier(List<ClusterAuthority> trusted) {
     }
 
     /**
-     * Verifies a member certificate that was signed with a join token's key. The token holder creates this certificate
-     * and could put any permissions in it. Only the public key is therefore taken from the member certificate, and the
-     * permissions come from the token's certificate.
+     * Verifies a member certificate that was signed with a join token's key. Permissions in this certificate are
+     * ignored, because the token holder could forge them. The real permissions are in the token's certificate.
      */
     private static void checkUnderToken(X509Certificate member, X509Certificate token) throws TrustException {
         if (!member.getIssuerX500Principal().equals(token.getSubjectX500Principal())) {

@@ -4,14 +4,13 @@ import java.util.Arrays;
 import java.util.Optional;
 
 /**
- * Crockford's base 32 (without i, l, o and u) with four check characters.
+ * Crockford's base 32 encoding (without i, l, o and u), plus four check characters. A text can have up to 31
+ * characters.
  *
- * <p>In a text of up to 31 characters, the check detects any four or fewer wrong characters, including two swapped
- * ones. A text with more errors passes with a probability of one in 2^20. Missing or extra characters are detected by
- * checking the length.
+ * <p>Up to four wrong characters are always detected. Larger errors are missed with a probability of one in 2^20.
+ * Missing or extra characters are detected by checking the length.
  *
- * <p>The check characters are a shortened Reed-Solomon code over GF(32) with the generator (x−1)(x−α)(x−α²)(x−α³) and a
- * minimum distance of five.
+ * <p>The check uses a shortened Reed-Solomon code over GF(32), with the generator (x−1)(x−α)(x−α²)(x−α³).
  */
 final class CheckedBase32 {
     static final int CHECK_CHARS = 4;
@@ -35,7 +34,7 @@ final class CheckedBase32 {
     /**
      * Encodes symbols and appends the check characters.
      *
-     * @param symbols each 0 to 31, at most 27
+     * @param symbols up to 27 values, each between 0 and 31
      */
     static String encode(int[] symbols) {
         if (symbols.length > MAX_CHARS - CHECK_CHARS) {
@@ -54,8 +53,8 @@ final class CheckedBase32 {
     }
 
     /**
-     * Normalises a text with check characters: lower case, {@code o} as 0, {@code i} and {@code l} as 1, as Crockford
-     * allows.
+     * Verifies a text's check characters and returns the text in lower case. Look-alike letters are corrected first:
+     * {@code o} becomes 0, and both {@code i} and {@code l} become 1.
      *
      * @return empty if there is an invalid character or the check fails
      */

@@ -7,9 +7,9 @@ import java.util.Optional;
 import java.util.zip.CRC32;
 
 /**
- * Encodes tokens and invitations as a payload followed by its CRC-32, in unpadded base64url (RFC 4648, 5). CRC-32
- * detects any error within 32 consecutive bits, which includes a wrong character or two swapped neighbours, and almost
- * all other errors. Stateless.
+ * Encodes tokens and invitations in unpadded base64url (RFC 4648, 5), with a CRC-32 appended to the payload. The
+ * checksum catches almost all typing errors. It always detects a single wrong character or a swap of adjacent
+ * characters. Stateless.
  */
 final class CheckedBase64 {
     private CheckedBase64() {}
@@ -22,7 +22,10 @@ final class CheckedBase64 {
         return Base64.getUrlEncoder().withoutPadding().encodeToString(checked.array());
     }
 
-    /** Returns the payload, or empty if the text is not exactly an output of {@link #encode}. */
+    /**
+     * Decodes the text and returns the payload. Returns empty if the checksum is wrong or the encoding is not
+     * canonical.
+     */
     static Optional<byte[]> decode(String text) {
         byte[] checked;
         try {

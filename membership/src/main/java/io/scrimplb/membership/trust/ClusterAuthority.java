@@ -7,13 +7,13 @@ import java.util.regex.Pattern;
 import javax.security.auth.x500.X500Principal;
 
 /**
- * The public part of a cluster's certificate authority.
+ * The public part of a cluster's certificate authority (CA).
  *
- * @param key public key of the curve P-256
- * @param fingerprint first 64 bits of the key's SHA-256 (SubjectPublicKeyInfo) as 16 hexadecimal digits. Identifies the
- *     authority, but proves nothing
- * @param name {@code CN=fingerprint}: issuer of the certificates that it signs
- * @param anchor unsigned certificate (RFC 9925) for JDK methods that need one
+ * @param key the CA's P-256 public key
+ * @param fingerprint the first 16 hexadecimal digits of the SHA-256 hash of the key's SubjectPublicKeyInfo. It
+ *     identifies the CA, but must not be used for authentication
+ * @param name the issuer name in the CA's certificates, which is {@code CN=} followed by the fingerprint
+ * @param anchor the key wrapped in an unsigned certificate (RFC 9925), for JDK methods that require a certificate
  */
 record ClusterAuthority(PublicKey key, String fingerprint, X500Principal name, X509Certificate anchor) {
     private static final int FINGERPRINT_BYTES = 8;

@@ -14,18 +14,18 @@ import javax.crypto.spec.PBEKeySpec;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The secret that all members of a cluster share. It is either generated or chosen by a person. {@link #toString()}
- * does not reveal it. Immutable.
+ * The secret shared by all cluster members: either a generated secret or a passphrase. Immutable. The {@link
+ * #toString()} method does not reveal the secret.
  *
- * <p>A generated secret consists of {@code scrimp-secret-}, 26 characters of base 32 (130 bits) and four {@link
- * CheckedBase32} check characters. A mistyped copy is rejected rather than taken for a human-chosen secret, even if the
- * error is in the prefix.
+ * <p>A generated secret consists of the prefix {@code scrimp-secret-}, 26 base-32 characters (130 bits) and a
+ * four-character checksum; see {@link CheckedBase32}. A mistyped generated secret is rejected, rather than mistaken for
+ * a passphrase.
  */
 public final class ClusterSecret {
     static final String PREFIX = "scrimp-secret-";
     /** The prefix of admin API tokens, defined here so that such a token is never accepted as a secret. */
     public static final String API_TOKEN_PREFIX = "scrimp-api-";
-    /** Length of {@link #keyingMaterial()} for a secret that a person chose. */
+    /** Length of the key that is derived from a human-chosen secret. */
     private static final int STRETCHED_BYTES = 32;
 
     private static final int ITERATIONS = 200_000;
@@ -69,13 +69,11 @@ public final class ClusterSecret {
     }
 
     /**
-     * Parses a secret, ignoring surrounding white space. The secret is either generated or chosen by a person. A chosen
-     * secret needs at least 20 characters and is case-sensitive. Its Unicode normal form does not matter (NFC, as in
-     * RFC 8265, 4.2).
+     * Parses a generated secret or a passphrase, ignoring surrounding white space. A passphrase is case-sensitive and
+     * needs at least 20 characters. It is normalized to Unicode NFC (RFC 8265, 4.2).
      *
-     * @param allowWeak whether to accept shorter and patterned secrets
-     * @throws SecretException if the secret is empty or weak, or if a generated secret was mistyped. The message starts
-     *     with {@code cluster-secret:}
+     * @param allowWeak whether to accept a short or predictable passphrase
+     * @throws SecretException if the secret is empty, weak or mistyped. The message starts with {@code cluster-secret:}
      */
     public static ClusterSecret parse(String text, boolean allowWeak) throws SecretException {
         String stripped = text.strip();
@@ -102,8 +100,8 @@ public final class ClusterSecret {
         if (body.isPresent() && lower.length() == PREFIX.length() + BODY_CHARS && lower.startsWith(PREFIX)) {
             return new ClusterSecret(PREFIX + body.get(), true);
         }
-        // Reject what looks like a mistyped generated secret, rather than accepting it as one that a person chose.
-        // Either the prefix or the checksum gives it away; other text passes the checksum only once in a million times.
+        // This looks like a generated secret with a typo: either the checksum is valid, or the prefix is nearly right.
+        // Reject it instead of treating it as a passphrase. (Only one passphrase in a million has a valid checksum.)
         if (body.isPresent() || resemblesPrefix(lower)) {
             throw refused("it contains a typing error; copy the exact output of 'scrimp secret', which is " + PREFIX
                     + " and " + BODY_CHARS + " characters");
@@ -138,11 +136,10 @@ public final class ClusterSecret {
     }
 
     /**
-     * Derives a key from the secret for a purpose other than member certificates. The secret is stretched in the same
-     * way as for certificates. An attacker therefore cannot guess the secret any faster from this key than from a
-     * recorded handshake.
+     * Derives a key from the secret. A passphrase is stretched first, so the key offers no shortcut for guessing the
+     * passphrase.
      *
-     * @param purpose a label; different purposes yield independent keys
+     * @param purpose a label; different labels yield independent keys
      */
     public byte[] deriveKey(String purpose) {
         return Hkdf.derive(KEY_SALT, keyingMaterial(), purpose, KEY_BYTES);
@@ -208,7 +205,7 @@ public final class ClusterSecret {
         return "ClusterSecret[masked]";
     }
 
-    /** Returns whether the text starts with the prefix, allowing up to two wrong characters. */
+    /** Returns whether the text starts with {@code scrimp-secret-}, allowing up to two wrong characters. */
     private static boolean resemblesPrefix(String lower) {
         int different = 0;
         for (int i = 0; i < PREFIX.length(); i++) {

@@ -29,12 +29,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Proves the identity of this process to other members, and verifies theirs. Creates a new key for each process.
+ * Proves this process's identity to other members, and verifies their identities. Each process gets a new key.
  * Thread-safe.
  *
- * <p>If two members have different secrets, the one that connected learns it first: its engine throws an {@link
- * javax.net.ssl.SSLHandshakeException} caused by a {@link TrustException} with the reason {@code OTHER_SECRET}. The
- * other side only gets the alert {@code certificate_unknown}.
+ * <p>If two members have different secrets, the TLS client detects the mismatch. Its engine throws an {@link
+ * javax.net.ssl.SSLHandshakeException} caused by a {@link TrustException} with the reason {@code OTHER_SECRET}. The TLS
+ * server sees only the alert {@code certificate_unknown}.
  */
 public final class Credentials {
     private static final Logger LOG = LoggerFactory.getLogger(Credentials.class);
@@ -43,9 +43,9 @@ public final class Credentials {
      * The current certificates and signing keys.
      *
      * @param own this process's certificate chains in order of preference; never empty
-     * @param retired its chains for former cluster secrets. They let a machine that missed a rotation recognize this
-     *     member and ask it for a new credential
-     * @param signers the signers by CA fingerprint; empty for a member with a join token
+     * @param retired the chains for former cluster secrets. They let a machine with an outdated secret verify this
+     *     member and request a new credential
+     * @param signers the signers, keyed by CA fingerprint; empty for a member with a join token
      */
     private record State(List<Identity> own, List<Identity> retired, Map<String, CertificateSigner> signers) {
         ChainVerifier verifier() {
@@ -79,11 +79,11 @@ public final class Credentials {
     }
 
     /**
-     * Creates the credentials of a member with one or more secrets.
+     * Creates the credentials of a member that holds one or more cluster secrets.
      *
-     * @param accepted the accepted secrets in order of preference; at least one
-     * @param retired old secrets, used only to authenticate to an {@link EnrollmentClient}
-     * @param credential the id with which this member can be revoked, or empty to use the id of this process
+     * @param accepted the valid secrets, most preferred first; at least one
+     * @param retired former secrets. They only let enrolling machines verify this member
+     * @param credential the ID used to revoke this member; empty to use the process's own ID
      */
     public static Credentials of(List<ClusterSecret> accepted, List<ClusterSecret> retired, String credential) {
         return new Credentials(key -> stateOf(key, accepted, retired, credential));
@@ -177,9 +177,10 @@ public final class Credentials {
     }
 
     /**
-     * Creates the engine for an incoming connection. TLS 1.3 only. Requires a certificate and a common ALPN protocol.
+     * Creates a TLS 1.3 engine for an incoming connection. The client must present a certificate and support one of the
+     * given protocols.
      *
-     * @param protocols for ALPN, the preferred one first; at least one
+     * @param protocols the ALPN protocols in order of preference; must not be empty
      */
     public SSLEngine serverEngine(List<String> protocols) {
         State now = state;
@@ -239,8 +240,8 @@ public final class Credentials {
     }
 
     /**
-     * Returns this process's preferred certificate chain in DER. After {@link #use} has replaced the certificates, it
-     * is sent to the peers that are already connected.
+     * Returns this process's preferred certificate chain in DER. Used to update already connected peers when the
+     * certificates change.
      */
     public List<byte[]> chain() {
         return state.own().get(0).chain().stream().map(CertificateWriter::der).toList();
@@ -299,10 +300,10 @@ public final class Credentials {
     }
 
     /**
-     * Uses a certificate from {@link #certify} instead of the join token's certificate in future handshakes.
+     * Installs a certificate issued by {@link #certify}. It replaces the join token's certificate in future handshakes.
      *
-     * @param certificate the untrusted certificate
-     * @throws TrustException if it is for a different key or from a different CA, or if this process has no join token
+     * @param certificate the received certificate, which this method verifies
+     * @throws TrustException if the certificate has the wrong key or CA, or if this process has no join token
      */
     public synchronized void adopt(byte[] certificate) throws TrustException {
         if (!hasToken()) {

@@ -12,10 +12,11 @@ import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSocket;
 
 /**
- * Requests a credential from a load balancer's cluster port, using TLS 1.3 with the ALPN name {@value #PROTOCOL}. In
- * the handshake, the load balancer proves that it has the cluster secret that the client expects, even if that secret
- * has since been rotated. The client proves that it owns its private key. Each side then sends one control frame.
- * Immutable.
+ * Requests a credential from a load balancer's cluster port. Immutable.
+ *
+ * <p>The connection uses TLS 1.3 with the ALPN name {@value #PROTOCOL}. In the handshake, the client proves that it
+ * owns its private key. The load balancer proves that it knows the cluster secret (or the previous secret, if the
+ * client asks). After the handshake, each side sends one control frame.
  */
 public final class EnrollmentClient {
     public static final String PROTOCOL = "scrimp-enroll";
@@ -50,8 +51,8 @@ public final class EnrollmentClient {
      * @throws IOException if no response arrives in time
      */
     public byte[] ask(InetSocketAddress address, byte[] request) throws IOException, TrustException {
-        // The server's certificate is checked after the TLS handshake, but before the request is sent. An impostor
-        // would see only the client's certificate.
+        // The server is not verified until the TLS handshake has finished. This is safe because, at that point, we have
+        // sent only our certificate and not the request.
         try (SSLSocket socket = TlsEngines.socket(keys, verifier.trusted(), PROTOCOL)) {
             socket.connect(address, CONNECT_MILLIS);
             socket.setSoTimeout(READ_MILLIS);

@@ -20,8 +20,8 @@ public record Grant(Optional<Role> role, Claims claims, Optional<Instant> joinsU
     static final Instant FOREVER = Instant.ofEpochSecond(GrantExtension.MAX_SECOND);
 
     /**
-     * Returns whether these permissions come from the permanent credential that a machine gets when it enrolls, rather
-     * than from an expiring join token.
+     * Returns whether this grant belongs to an enrolled machine's credential. Unlike a join token, such a credential
+     * never expires.
      */
     public boolean isOfMachine() {
         return joinsUntil.equals(Optional.of(FOREVER));

@@ -25,22 +25,20 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The certificate extension that carries a {@link Grant} as a small JSON object in a UTF8String. An unknown field
- * causes the certificate to be rejected, because the field might be a restriction that this version cannot enforce.
+ * A certificate extension that stores a {@link Grant} as JSON. Certificates with unknown JSON fields are rejected,
+ * because those fields might be restrictions from a newer version.
  *
  * @param kind the certificate type
- * @param grant the permissions. A member certificate has either full permissions or a role without an expiry time. A
- *     token certificate has a role and an expiry time
- * @param credential the id used for revocation, or empty to use the id of the certificate's key
+ * @param grant the permissions. A token's grant has a role and an expiry time. A member's grant never expires, and its
+ *     role is optional
+ * @param credential the id used for revocation, or empty to derive the id from the certificate's key
  */
 record GrantExtension(Kind kind, Grant grant, String credential) {
     /** The extension's OID, formed from a random UUID under the arc 2.25 (ITU-T X.667, 7). */
     static final String OID = "2.25.212827141082902902559184659398667506704";
-    /**
-     * A certificate may list at most this many domains. The same limit applies to port ranges and to address ranges.
-     */
+    /** Maximum length of each list in a certificate: domains, port ranges and address ranges. */
     static final int MAX_CLAIMS = 64;
-    /** Maximum DER size of a certificate. If domains are long, this limits how many fit in a token. */
+    /** Maximum size of a DER-encoded certificate. A token with many long domain names can hit this limit. */
     static final int MAX_CERTIFICATE_BYTES = 8 * 1024;
 
     private static final int VERSION = 1;
@@ -68,11 +66,13 @@ record GrantExtension(Kind kind, Grant grant, String credential) {
     enum Kind {
         /** The certificate of a process in the cluster. */
         MEMBER,
-        /** The certificate of a join token. Its key signs member certificates, which inherit its grant. */
+        /**
+         * The certificate of a join token. Member certificates signed with the token's key get the token's permissions.
+         */
         TOKEN
     }
 
-    /** The JSON object. A grant without limits has no role, domains, ports or expiry. */
+    /** The extension's JSON content. For an unrestricted grant, the nullable fields are all null. */
     private record Fields(
             int v,
             Kind kind,
@@ -88,8 +88,9 @@ record GrantExtension(Kind kind, Grant grant, String credential) {
     }
 
     /**
-     * Checks whether {@code claims} can be stored in a certificate. Returns empty if so, or else a phrase such as "has
-     * more than 64 domains".
+     * Checks that the claims can be stored in a certificate.
+     *
+     * @return the problem, such as "has more than 64 domains", or empty if there is none
      */
     static Optional<String> broken(Claims claims) {
         if (claims.domains().size() > MAX_CLAIMS) {
@@ -225,7 +226,7 @@ record GrantExtension(Kind kind, Grant grant, String credential) {
         }
     }
 
-    /** Returns the content of a DER value. The value is accepted only if re-encoding it yields the same bytes. */
+    /** Strips the tag and length from a DER value. Rejects non-canonical encodings. */
     private static byte[] content(byte[] der, int tag) throws TrustException {
         for (int header = MIN_HEADER; header <= Math.min(MAX_HEADER, der.length); header++) {
             byte[] content = Arrays.copyOfRange(der, header, der.length);

@@ -16,13 +16,15 @@ import javax.net.ssl.X509ExtendedKeyManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Selects the certificate that the peer trusts. This lets a member with two secrets during a rotation connect to
- * members that have only one of them. The client encodes its trusted CAs in the SNI name (RFC 6066, 3), which is not a
- * real host name. The server lists its trusted CAs in the certificate request. Immutable.
+ * Selects a certificate that the peer trusts. While the cluster secret is being rotated, a member may have two
+ * certificates from different CAs, and a peer may trust only one CA.
+ *
+ * <p>Each side therefore tells the other which CAs it trusts. The server uses the certificate request for this purpose.
+ * The client uses the SNI field (RFC 6066, 3), in place of a host name. Immutable.
  */
 final class IdentityChooser extends X509ExtendedKeyManager {
     /**
-     * A certificate chain of this process. There is one chain per CA, and all certify the same key.
+     * One of this process's certificate chains. The process has a single key pair, but a separate chain for each CA.
      *
      * @param authority the issuing CA
      * @param chain this process's certificate, followed by the join token's certificate if there is one

@@ -10,13 +10,17 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Everything that a new machine needs to enroll: the load balancers' addresses, the CA key for verifying the load
- * balancers, and a key with which the machine authenticates. Only the load balancers know an invitation's permissions,
- * its expiry and whether it has been used. {@link #toString()} does not reveal the invitation. Immutable.
+ * Lets a new machine enroll in the cluster. The permissions, expiry and usage state are stored on the load balancers,
+ * not in the invitation. Immutable. The {@link #toString()} method does not reveal the invitation.
  *
- * <p>The text form is {@code scrimp-invite-} followed by a {@link CheckedBase64} payload. The payload consists of a
- * version byte, 128 random bits from which the authentication key is derived, the CA's public key point, and the
- * comma-separated addresses in UTF-8.
+ * <p>The text form is {@code scrimp-invite-} followed by these fields in {@link CheckedBase64}:
+ *
+ * <ol>
+ * <li>A version byte.
+ * <li>A 128-bit random seed for the authentication key.
+ * <li>The CA's public key, for verifying the load balancers.
+ * <li>The load balancers' addresses, as comma-separated UTF-8 text.
+ * </ol>
  */
 public final class Invitation {
     /** Maximum number of addresses in an invitation. */

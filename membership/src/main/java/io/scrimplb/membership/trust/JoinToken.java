@@ -15,13 +15,17 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * Lets a backend join the cluster without the secret. A token contains a certificate with the backend's limits, the
- * matching private key, and the public key of the cluster's CA for verifying other members. {@link #toString()} does
- * not reveal the token. Immutable.
+ * Lets a backend join the cluster without knowing the cluster secret. Enrolled backends use the same format for their
+ * credentials. Immutable. The {@link #toString()} method does not reveal the token.
  *
- * <p>The text form is {@code scrimp-token-} followed by a {@link CheckedBase64} payload. The payload consists of a
- * version byte, the private key scalar, the CA's public key point, and the DER certificate. The credential of an
- * enrolled backend uses the same format.
+ * <p>The text form is {@code scrimp-token-} followed by these fields in {@link CheckedBase64}:
+ *
+ * <ol>
+ * <li>A version byte.
+ * <li>The token's private key.
+ * <li>The public key of the cluster's CA, for verifying other members.
+ * <li>The token's DER certificate, which states the backend's permissions.
+ * </ol>
  */
 public final class JoinToken {
     static final String PREFIX = "scrimp-token-";
@@ -50,12 +54,12 @@ public final class JoinToken {
     }
 
     /**
-     * Creates a token. Takes up to half a second if a person chose the secret.
+     * Creates a token. With a human-chosen secret, key stretching takes up to half a second.
      *
-     * @param role must be backend
-     * @param claims at most 64 domains, 64 port ranges and 64 address ranges, together within 8 KiB
-     * @param joinsUntil expiry, between the epoch and the year 9999; rounded down to seconds
-     * @throws IllegalArgumentException if an argument is not possible in a token; the message is for the operator
+     * @param role must be {@code BACKEND}
+     * @param claims at most 64 domains, 64 port ranges and 64 address ranges, and at most 8 KiB in total
+     * @param joinsUntil the expiry time, between the years 1970 and 9999; rounded down to seconds
+     * @throws IllegalArgumentException if an argument is invalid; the message is meant for the operator
      */
     public static JoinToken create(ClusterSecret secret, Role role, Claims claims, Instant joinsUntil) {
         if (role != Role.BACKEND) {
@@ -77,12 +81,12 @@ public final class JoinToken {
     }
 
     /**
-     * Issues a non-expiring certificate for the key of an enrolling backend.
+     * Issues a non-expiring certificate to a backend that is enrolling.
      *
-     * @param publicKey the key in the format of {@link MachineKey#publicKey}
-     * @param credential the id used for revocation
-     * @return the input for {@link #of}, which is not secret
-     * @throws IllegalArgumentException if the key is malformed, or for the same reasons as {@link #create}
+     * @param publicKey the backend's key, as returned by {@link MachineKey#publicKey}
+     * @param credential the ID used for revocation
+     * @return the certificate data to pass to {@link #of}. The data is not secret
+     * @throws IllegalArgumentException if the key or the claims are invalid
      */
     public static byte[] certify(ClusterSecret secret, String publicKey, Claims claims, String credential) {
         Grant grant = new Grant(Optional.of(Role.BACKEND), claims, Optional.of(Grant.FOREVER));
@@ -178,7 +182,10 @@ public final class JoinToken {
         return new JoinToken(text, proof, authority, certificate, key);
     }
 
-    /** Returns the token's permissions for display. Load balancers enforce them from the certificate. */
+    /**
+     * Returns the token's permissions. Use the result only for display, because enforcement is up to the load
+     * balancers.
+     */
     public Grant grant() {
         return proof.grant();
     }

@@ -12,8 +12,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A key pair with which a machine authenticates to load balancers, independently of secret rotations. The private key
- * never leaves the machine, and {@link #toString()} does not reveal it. Immutable.
+ * The key pair that identifies a machine to load balancers. It stays valid when the cluster secret is rotated. The
+ * private key never leaves the machine, and {@link #toString()} does not reveal it. Immutable.
  */
 public final class MachineKey {
     private final KeyPair pair;
@@ -68,10 +68,7 @@ public final class MachineKey {
         return ChainVerifier.keyId(parsePublic(publicKey));
     }
 
-    /**
-     * Signs the {@code id} of the invitation or token with which this machine enrolls. The signature proves to the load
-     * balancer that the machine really owns the key that it wants to register.
-     */
+    /** Proves ownership of this key during enrollment, by signing the ID of the invitation or join token. */
     public String proofFor(String id) {
         return CheckedBase64.encode(P256.sign(pair.getPrivate(), statement(id)));
     }
@@ -113,7 +110,7 @@ public final class MachineKey {
     /**
      * Returns an enrollment client that authenticates with this key.
      *
-     * @param secret a current or retired secret that the load balancer must know
+     * @param secret a current or former cluster secret, used to verify the load balancer
      */
     public EnrollmentClient enrollmentClient(ClusterSecret secret) {
         return enrollmentClient(secret.authority());

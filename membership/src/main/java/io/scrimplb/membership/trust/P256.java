@@ -35,8 +35,8 @@ public final class P256 {
     static final int POINT_BYTES = 2 * SCALAR_BYTES;
 
     /**
-     * Length of the seed from which a private key is derived. The seed has 64 more bits than the curve's order, so that
-     * reducing it modulo the order gives a practically uniform key (FIPS 186-5, A.2.1).
+     * Length of the seed for deriving a private key. The seed is 64 bits longer than the key, which makes modulo bias
+     * negligible (FIPS 186-5, A.2.1).
      */
     static final int SCALAR_SEED_BYTES = SCALAR_BYTES + 8;
 
@@ -66,9 +66,9 @@ public final class P256 {
     }
 
     /**
-     * Derives a key pair from a seed, the same on every JDK (FIPS 186-5, A.2.1).
+     * Derives a key pair from a seed (FIPS 186-5, A.2.1). The result does not depend on the JDK.
      *
-     * @param seed {@link #SCALAR_SEED_BYTES} secret bytes, indistinguishable from random
+     * @param seed a uniformly random secret of length {@link #SCALAR_SEED_BYTES}
      */
     static KeyPair derive(byte[] seed) {
         if (seed.length != SCALAR_SEED_BYTES) {
@@ -204,7 +204,7 @@ public final class P256 {
         }
     }
 
-    /** Returns x³ + ax + b mod p, which equals y² for the points with this x. */
+    /** Evaluates the right-hand side of the curve equation y² = x³ + ax + b (mod p). */
     private static BigInteger curve(BigInteger x) {
         return x.multiply(x)
                 .add(PARAMETERS.getCurve().getA())

@@ -20,8 +20,7 @@ public final class SecretException extends Exception {
     }
 
     /**
-     * Returns the message without the leading setting name, such as {@code join-token}. This is useful if the user
-     * supplied the value under a different name.
+     * Returns the message without the leading setting name, for callers that got the value from a different setting.
      */
     public String reason() {
         return reason;

@@ -37,9 +37,7 @@ final class SecretStrength {
         return Optional.empty();
     }
 
-    /**
-     * Returns the length of the shortest block that repeats to form the text. The last repetition may be incomplete.
-     */
+    /** Returns the length of the text's shortest repeating pattern, such as 3 for {@code abcabca}. */
     private static int period(int[] points) {
         for (int period = 1; period < points.length; period++) {
             int same = period;
@@ -53,7 +51,10 @@ final class SecretStrength {
         return points.length;
     }
 
-    /** Counts the places where the text breaks a run like {@code aaa}, {@code abc} or {@code 321}. */
+    /**
+     * Counts the pairs of adjacent characters whose codes differ by more than 1. The result is 0 for {@code aaa},
+     * {@code abc} and {@code 321}.
+     */
     private static int changes(int[] points) {
         int changes = 0;
         for (int i = 1; i < points.length; i++) {

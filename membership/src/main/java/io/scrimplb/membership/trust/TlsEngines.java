@@ -13,18 +13,21 @@ import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509TrustManager;
 
 /**
- * Configures TLS between members: version 1.3 (RFC 8446), certificates on both sides, the protocol chosen by ALPN (RFC
- * 7301), no resumption. Stateless.
+ * Configures TLS between cluster members. Connections use TLS 1.3 (RFC 8446) with mutual authentication and ALPN (RFC
+ * 7301). Session resumption is disabled. Stateless.
  */
 final class TlsEngines {
     private static final String TLS_1_3 = "TLSv1.3";
-    /** All general-purpose suites of RFC 8446, B.4. The first one is the one that most processors accelerate. */
+    /**
+     * The general-purpose TLS 1.3 cipher suites (RFC 8446, B.4). AES-128 comes first because most processors accelerate
+     * it.
+     */
     private static final String[] CIPHER_SUITES = {
         "TLS_AES_128_GCM_SHA256", "TLS_CHACHA20_POLY1305_SHA256", "TLS_AES_256_GCM_SHA384"
     };
     /**
-     * A session timeout that turns off TLS session tickets. The JDK sends none if the timeout exceeds their maximum
-     * lifetime of seven days (RFC 8446, 4.6.1). This only saves work; security does not depend on it.
+     * Turns off TLS session tickets. The JDK sends no tickets if the session timeout exceeds seven days, the maximum
+     * ticket lifetime (RFC 8446, 4.6.1). This is an optimization, not a security measure.
      */
     private static final int NO_TICKETS_SECONDS = 7 * 24 * 3600 + 1;
 

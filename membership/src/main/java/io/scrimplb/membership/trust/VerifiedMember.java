@@ -5,13 +5,12 @@ import java.security.PublicKey;
 import java.util.UUID;
 
 /**
- * A member's identity as verified by the TLS handshake.
+ * A member's identity, as verified by the TLS handshake.
  *
- * @param memberId the first 128 bits of the SHA-256 hash of its public key (SubjectPublicKeyInfo)
- * @param key its public key, which is new for each process
- * @param grant the permissions in its certificate
- * @param credential the credential with which it joined. During a rotation, the credential's authority shows whether
- *     the member still uses the old secret
+ * @param memberId the first 128 bits of the SHA-256 hash of the public key (SubjectPublicKeyInfo)
+ * @param key the public key. Each process generates a new key
+ * @param grant the permissions in the member's certificate
+ * @param credential the credential used to join. It also identifies the cluster secret that issued it
  */
 public record VerifiedMember(UUID memberId, PublicKey key, Grant grant, CredentialRef credential) {
     public String authority() {

@@ -1,7 +1,9 @@
 /**
- * Lets members prove their identity to each other. Members with the cluster secret all derive the same certificate
- * authority from the secret, and use it to sign their own certificates. A join token contains a certificate issued by
- * that authority. This certificate limits what the backend may do. The secret is never sent in a handshake or message.
+ * Authenticates cluster members with certificates.
+ *
+ * <p>The cluster's certificate authority (CA) is derived from the cluster secret. A member that knows the secret can
+ * therefore issue its own certificate. A backend with a join token uses the restricted certificate inside the token.
+ * Authentication never sends the secret over the network.
  */
 @NullMarked
 package io.scrimplb.membership.trust;

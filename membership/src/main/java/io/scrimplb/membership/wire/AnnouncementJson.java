@@ -117,8 +117,8 @@ record AnnouncementJson(
     }
 
     /**
-     * Returns the tunnel mode. An unknown mode from a later version is read as {@code ON}, because any mode other than
-     * {@code off} needs the tunnel at least some of the time.
+     * Returns the tunnel mode. Unknown modes from newer versions are treated as {@code ON}, since they presumably need
+     * a tunnel.
      */
     private TunnelMode tunnelMode() {
         return switch (tunnel) {

@@ -22,8 +22,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Converts an application to JSON and back, with the keys of the configuration. Load balancers also save announcements in this form, so a
- * change must keep their state directories readable.
+ * Converts an application to and from JSON, using the same keys as the configuration file. Load balancers also save
+ * this JSON to disk, so old files must remain readable when the format changes.
  */
 final class ApplicationJson {
     /**
@@ -117,8 +117,8 @@ final class ApplicationJson {
     }
 
     /**
-     * Parses the health that a child load balancer reports for its endpoints. A newer release may send an unknown
-     * label, which is read as {@code DOUBTED}.
+     * Parses an endpoint health state received from a child load balancer. An unknown state, which may come from a
+     * newer release, is treated as {@code DOUBTED}.
      */
     private static Branch.State branchState(String label) {
         for (Branch.State state : Branch.State.values()) {

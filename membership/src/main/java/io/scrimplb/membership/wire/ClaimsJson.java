@@ -27,7 +27,7 @@ public final class ClaimsJson {
     private ClaimsJson() {}
 
     /**
-     * Returns the given binding extended with support for {@link Claims}. It rejects the same malformed claims as
+     * Returns a copy of {@code binding} that also converts {@link Claims}. Claims are validated in the same way as in
      * {@link #read}.
      */
     public static JsonBinding addTo(JsonBinding binding) {
@@ -39,10 +39,7 @@ public final class ClaimsJson {
         json.setAll(toTree(claims));
     }
 
-    /**
-     * Parses a token's restrictions. Returns {@link Claims#UNLIMITED} if {@code json} is null, or empty if it is
-     * malformed.
-     */
+    /** Parses a token's restrictions. Null input means {@link Claims#UNLIMITED}. Returns empty for malformed input. */
     public static Optional<Claims> read(@Nullable JsonNode json) {
         try {
             return Optional.of(json == null || json.isNull() ? Claims.UNLIMITED : fromTree(json));
@@ -93,8 +90,8 @@ public final class ClaimsJson {
     }
 
     /**
-     * A token's allowed domains, ports and addresses as strings. An empty list of domains or ports allows everything,
-     * so those two fields are required: a missing list must not be mistaken for an empty one.
+     * A token's allowed domains, ports and addresses as strings. The fields {@code domains} and {@code ports} are
+     * required, because defaulting to an empty list would allow everything.
      */
     public record Texts(
             @JsonProperty(required = true) List<String> domains,

@@ -7,8 +7,8 @@ import com.fasterxml.jackson.core.JsonToken;
 import java.io.IOException;
 
 /**
- * Checks an application's settings against their size limit, and can shrink them by removing error pages. Error pages
- * do not count towards this limit: they are only stored, whereas other settings can add work to every request.
+ * Enforces the size limit for an application's settings. Large settings could slow down every request. Error pages do
+ * not have that effect, so they are exempt from the limit.
  */
 public final class SettingsSize {
 

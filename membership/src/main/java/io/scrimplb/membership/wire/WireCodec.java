@@ -165,8 +165,8 @@ public final class WireCodec {
     }
 
     /**
-     * Decodes a message according to its type name. Only the types listed here are accepted, so a sender cannot make
-     * the decoder build a record that has no size checks.
+     * Decodes a message of the given type. The types are listed explicitly, so that a sender cannot choose a record
+     * type that lacks size checks.
      */
     private DecodedMessage decode(String type, JsonNode json) {
         return switch (type) {

@@ -5,27 +5,29 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/** Limits for messages. A hundred applications with ten domains each take about 35 kB. */
+/**
+ * Size limits for cluster messages. For scale, an announcement of 100 applications and 1,000 domains is about 35 kB.
+ */
 public final class WireLimits {
     /** Maximum size of a JSON message. */
     public static final int MESSAGE_BYTES = 1024 * 1024;
     /**
-     * Maximum size of a JSON message from a member with a join token. It fits in one fragment, so no reassembly buffer
-     * is needed.
+     * Maximum size of a JSON message if the sender uses a join token. Messages this small are never fragmented, so they
+     * need no reassembly buffer.
      */
     public static final int TOKEN_MESSAGE_BYTES = 60_000;
     /** Maximum nesting depth of objects and arrays. Our messages have six levels. */
     public static final int DEPTH = 8;
     /**
-     * Maximum content length of a message between load balancers. It fits a private key and ten 4 kB certificates,
-     * base64-encoded twice.
+     * Maximum content length of a message between load balancers. The limit leaves room for a private key and ten 4 kB
+     * certificates, even after two rounds of base64 encoding.
      */
     public static final int MESSAGE_CHARS = 64 * 1024;
     /** The valid topic names for messages between load balancers. */
     public static final Pattern TOPIC = Pattern.compile("[a-z-]{1,32}");
     /** Maximum length of a JSON string. */
     public static final int STRING_CHARS = 2048;
-    /** Maximum length of a field name, which may be an application name, a slash and an endpoint name. */
+    /** Maximum length of a JSON field name. The longest names have the form {@code application/endpoint}. */
     public static final int FIELD_NAME_CHARS = 64 + 1 + NamedEndpoint.MAX_NAME_CHARS;
     /** Maximum length of a JSON number. A {@code long} needs up to 20 characters. */
     public static final int NUMBER_CHARS = 24;
@@ -45,33 +47,30 @@ public final class WireLimits {
     public static final int CA_CHARS = 16 * 1024;
     /** Maximum number of strings into which the CA certificates are split. */
     static final int CA_PIECES = CA_CHARS / STRING_CHARS;
-    /** Maximum length of an application's JSON settings. One long header value can take half of it. */
+    /** Maximum length of an application's JSON settings. The limit allows for long header values of about 4 KiB. */
     public static final int SETTINGS_CHARS = 8 * 1024;
     /**
-     * Maximum total UTF-8 size of an application's error pages. They are part of its settings but do not count towards
-     * the settings limit.
+     * Maximum total size of an application's error pages, in UTF-8 bytes. Error pages do not count towards {@code
+     * SETTINGS_CHARS}.
      */
     public static final int PAGE_BYTES = 60_000;
 
     /**
-     * Settings are sent as a list of short strings, and this is the most strings allowed. It leaves room for error
-     * pages, which can triple in size when escaped as ASCII JSON.
+     * Maximum number of pieces when settings are split for sending. Error pages count three times, because JSON
+     * escaping can triple their size.
      */
     static final int SETTINGS_PIECES = (SETTINGS_CHARS + 3 * PAGE_BYTES) / STRING_CHARS + 1;
     /**
-     * A join token may list at most this many domains. The same limit applies to its port ranges and its address
-     * ranges, and matches the limit in certificates.
+     * Maximum length of each list in a join token: domains, port ranges and address ranges. Member certificates have
+     * the same limit.
      */
     public static final int CLAIMS = 64;
     /**
-     * Bytes of an announcement message that are not available for applications. Most are reserved for the member's
-     * allowed domains, ports and addresses, which a load balancer adds when it relays the message.
+     * Bytes reserved in an announcement for everything except applications. Most of this space is for the member's
+     * permissions, which a load balancer adds when relaying the announcement.
      */
     static final int ENVELOPE_BYTES = 24 * 1024;
-    /**
-     * Bytes reserved in a message for everything other than applications. This smaller value applies if the sender uses
-     * a join token.
-     */
+    /** Replaces {@code ENVELOPE_BYTES} for senders that use a join token. */
     static final int TOKEN_ENVELOPE_BYTES = 1024;
     /** JSON tokens reserved in a message for everything other than applications. */
     static final int ENVELOPE_TOKENS = 1024;
@@ -79,10 +78,7 @@ public final class WireLimits {
     public static final int REPORT_LINES = 20;
     /** Maximum length of a line in a report. */
     public static final int REPORT_CHARS = 500;
-    /**
-     * Maximum number of invalid applications per announcement for which a reason is reported. Any others are only
-     * counted.
-     */
+    /** Maximum number of error messages per announcement. Further invalid applications are only counted. */
     public static final int PROBLEMS = 10;
 
     /** Maximum length of a member's program version. A longer version is ignored. */
@@ -93,7 +89,10 @@ public final class WireLimits {
 
     private WireLimits() {}
 
-    /** Splits a long text into strings of at most {@link #STRING_CHARS}, so that the parser can apply that small limit to every string. */
+    /**
+     * Splits a long text into pieces for sending. The receiver's JSON parser rejects any string longer than {@link
+     * #STRING_CHARS}.
+     */
     static List<String> split(String text) {
         List<String> pieces = new ArrayList<>();
         for (int from = 0; from < text.length(); ) {

@@ -59,10 +59,10 @@ public sealed interface WireMessage {
     }
 
     /**
-     * A load balancer tells a backend which problems its applications have.
+     * Lists the problems with a backend's applications. Sent by a load balancer to that backend.
      *
-     * @param problems the complete list, one line each; empty if there are none. At most {@link
-     *     WireLimits#REPORT_LINES} lines of {@link WireLimits#REPORT_CHARS} printable characters
+     * @param problems all current problems, one line each. {@link WireLimits#REPORT_LINES} limits the number of lines,
+     *     and {@link WireLimits#REPORT_CHARS} their length. Only printable characters are allowed
      */
     record Report(@JsonProperty(required = true) List<String> problems) implements WireMessage {
         public Report {
@@ -70,8 +70,8 @@ public sealed interface WireMessage {
         }
 
         /**
-         * Creates a report that is within the limits. Cuts long lines; if there are too many, the last line says how
-         * many are missing.
+         * Creates a report, truncating long lines and dropping excess problems. If problems are dropped, a final line
+         * gives their number.
          */
         public static Report of(List<String> problems) {
             boolean fit = problems.size() <= WireLimits.REPORT_LINES;
@@ -110,7 +110,9 @@ public sealed interface WireMessage {
     /** A member's question about how a load balancer handles an application. */
     record Ask(Inquiry inquiry) implements WireMessage {}
 
-    /** The answer to an {@link Ask}. Its lists of text are truncated in the same way as those of a {@link Report}. */
+    /**
+     * The response to an {@link Ask} message. Long lists and strings are truncated to the limits of a {@link Report}.
+     */
     record Answer(Placement placement) implements WireMessage {
         public Answer {
             placement = new Placement(

@@ -19,9 +19,8 @@ import org.jspecify.annotations.Nullable;
 @FunctionalInterface
 public interface Balancer {
     /**
-     * Selects an endpoint that {@code pick} does not exclude, or returns null if none is left. An endpoint that is not
-     * {@linkplain Endpoint#fit fit for new requests} is selected only as a last resort, or if the request is tied to
-     * that endpoint (see {@link #session}). Must not block or allocate.
+     * Selects an endpoint for a request, or returns null if all endpoints are excluded. Healthy endpoints are
+     * preferred, but session affinity can override that preference. Must not block or allocate.
      */
     @Nullable
     Endpoint pick(Pick pick);
@@ -32,7 +31,8 @@ public interface Balancer {
     }
 
     /**
-     * Copies the request data that the policy needs into the pick. Called once, before the first endpoint is selected.
+     * Reads the request data that the policy needs, such as a cookie, and stores it in {@code pick}. Called once,
+     * before the first endpoint is selected.
      */
     default void read(RequestView request, Pick pick) {}
 
@@ -57,11 +57,11 @@ public interface Balancer {
     }
 
     /**
-     * Returns the endpoint to which the request is tied by its sticky cookie or hash key. Returns null if there is
-     * none, or if that endpoint has stopped or was already tried.
+     * Returns the endpoint selected by the request's sticky cookie or hash key. Returns null if that endpoint is
+     * unknown, stopped or already tried.
      *
-     * <p>The request must use the returned endpoint even if it is suspected of failing. If the endpoint is at its
-     * request limit, the request waits.
+     * <p>A non-null result is binding, even if the endpoint may be failing. If the endpoint is full, the request must
+     * wait.
      */
     default @Nullable Endpoint session(Pick pick) {
         return null;
@@ -73,8 +73,8 @@ public interface Balancer {
     }
 
     /**
-     * Returns whether {@code endpoint} runs a standby version of the application and therefore gets no requests.
-     * Returns false while that version is filling in for active versions that have stopped.
+     * Returns whether the endpoint runs a standby version of the application and currently gets no requests. Returns
+     * false while traffic is failing over to that version.
      *
      * @param nowNanos the current {@link System#nanoTime()}
      */
@@ -90,10 +90,7 @@ public interface Balancer {
         return false;
     }
 
-    /**
-     * Returns whether a failover to a standby version of the application is being delayed. This happens when the active
-     * versions appear down to this proxy, but other proxies may still be able to reach them.
-     */
+    /** Returns whether a failover to a standby version is waiting for other proxies to confirm the outage. */
     default boolean awaitsConfirmation(long nowNanos) {
         return false;
     }
@@ -109,8 +106,8 @@ public interface Balancer {
     }
 
     /**
-     * Returns a copy for dry runs. The copy starts in the same state, but its selections do not affect this balancer,
-     * for example by advancing the round-robin position.
+     * Returns a copy for dry runs, which starts in the same state. Using the copy leaves this balancer's state, such as
+     * the round-robin position, unchanged.
      */
     default Balancer copy() {
         return this;
@@ -125,8 +122,8 @@ public interface Balancer {
     }
 
     /**
-     * Creates a balancer that splits traffic between versions. The other parameters are described in the overload
-     * below.
+     * Creates a balancer that divides traffic between application versions according to {@code split}. See the overload
+     * below for the remaining parameters.
      */
     static Balancer compile(
             BalancePolicy policy,
@@ -152,7 +149,7 @@ public interface Balancer {
         if (policy instanceof BalancePolicy.Sticky sticky) {
             return new StickyBalancer(all, compile(sticky.first(), all, cursor, tokens), tokens, sticky.cookie());
         }
-        // Leave out endpoints with weight 0. They serve only clients that already have a sticky cookie for them.
+        // Leave out endpoints with weight 0, which can be reached only with an existing sticky cookie.
         List<Endpoint> endpoints =
                 all.stream().filter(endpoint -> endpoint.weight() > 0).toList();
         if (policy instanceof BalancePolicy.RoundRobin) {

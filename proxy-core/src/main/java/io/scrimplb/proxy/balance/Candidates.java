@@ -29,11 +29,16 @@ final class Candidates {
     }
 
     /**
-     * Returns the best endpoint for a request. Health matters most: endpoints that are {@linkplain Pick#suits good
-     * candidates} come first, then the other {@linkplain Endpoint#fit healthy} ones, and then those with the mildest
-     * problems. Equally healthy endpoints are compared by {@code order}. Ties are broken by a weighted random choice.
+     * Returns the best endpoint for a request. The criteria are, in order:
      *
-     * @return the endpoint, or null if {@code pick} excludes all of them
+     * <ol>
+     * <li>Health. Endpoints that pass {@link Pick#suits} rank highest, followed by those that pass {@link
+     * Endpoint#fit}. The rest are ranked by the severity of their problems.
+     * <li>The {@code order} comparator.
+     * <li>A weighted random choice.
+     * </ol>
+     *
+     * @return the endpoint, or null if {@code pick} excludes every endpoint
      */
     static @Nullable Endpoint best(Endpoint[] endpoints, Pick pick, Order order) {
         Endpoint best = null;

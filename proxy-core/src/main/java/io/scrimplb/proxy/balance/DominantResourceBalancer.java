@@ -8,17 +8,20 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Selects the endpoint whose free CPU and memory best fit the request. A machine's dominant resource is the resource
- * with the higher utilization (Ghodsi et al., "Dominant Resource Fairness", NSDI 2011, section 4). The request goes to
- * the machine where that utilization will be lowest, so CPU-heavy requests go to machines with spare CPU, and
- * memory-heavy requests to machines with spare memory.
+ * Sends CPU-heavy requests to machines with spare CPU, and memory-heavy requests to machines with spare memory.
  *
- * <p>Members report their load about once a second. Between reports, the load is estimated from the costs of the
- * requests that started and finished. If any endpoint lacks a recent report, the policy behaves like {@link
- * LeastConnectionsBalancer}.
+ * <p>The policy estimates each machine's CPU and memory utilization with the request added. The higher of the two
+ * values is the machine's score, and the lowest score wins. See Ghodsi et al., "Dominant Resource Fairness", NSDI 2011,
+ * section 4.
+ *
+ * <p>Members report their load about once a second. Between reports, the estimate is adjusted as requests start and
+ * finish. If any endpoint lacks a recent report, the policy behaves like {@link LeastConnectionsBalancer}.
  */
 final class DominantResourceBalancer implements Balancer {
-    /** Utilization differences below this value are treated as a tie, which is broken by weight. */
+    /**
+     * Two utilization values count as equal if they differ by less than this amount. Endpoint weights then break the
+     * tie.
+     */
     private static final double EQUAL = 0.01;
 
     private final Endpoint[] endpoints;
@@ -41,7 +44,7 @@ final class DominantResourceBalancer implements Balancer {
     }
 
     private RequestCost costOf(RequestView request) {
-        // The path may be long, so copy it only once.
+        // Call request.path() at most once, because each call copies the path.
         String path = costs.isEmpty() ? "" : request.path();
         for (RequestCost cost : costs) {
             boolean suits = cost.path().isEmpty() || path.startsWith(cost.path().get());
@@ -88,8 +91,8 @@ final class DominantResourceBalancer implements Balancer {
     }
 
     /**
-     * Estimates the endpoint's CPU and memory utilization after it accepts a request with this cost, and returns the
-     * higher of the two.
+     * Estimates how busy the endpoint would be if it accepted the request. Returns the CPU utilization or the memory
+     * utilization, whichever is higher.
      */
     private static double shareWith(RequestCost cost, Endpoint endpoint) {
         EndpointLoad load = endpoint.state().load();

@@ -21,8 +21,8 @@ public final class EndpointTokens {
     private static final int BYTES = 16;
 
     /**
-     * Uses a well-known secret. Anyone who knows an endpoint's address can forge its token, but that only lets a client
-     * choose its endpoint.
+     * An instance with a publicly known key. Its tokens can be forged, but a forged token only lets a client choose an
+     * endpoint.
      */
     public static final EndpointTokens OPEN = new EndpointTokens("scrimp");
 

@@ -13,20 +13,20 @@ import org.jspecify.annotations.Nullable;
  */
 final class ExpectedWait {
     /**
-     * An endpoint counts as faster only if its expected wait is below this fraction of the other endpoint's. Without
-     * the margin, a slightly faster endpoint would receive all requests for a while.
+     * To count as faster, an endpoint must beat the other's expected wait by more than 25%. Without this margin, a tiny
+     * advantage would attract all requests.
      */
     private static final double CLEARLY = 0.75;
 
     /**
-     * Response times below this value are treated as equal. Clients would not notice the difference, and acting on it
-     * would send all requests to the nearest endpoint.
+     * Response times below 1 ms count as equal. Otherwise the nearest endpoint would get all requests, for a gain that
+     * no client would notice.
      */
     static final long LEAST_NANOS = 1_000_000;
 
     /**
-     * The fraction of an endpoint's recent responses that must have been slow before it counts as slower than another
-     * endpoint. This amounts to five out of eight. A stricter test applies if both endpoints are idle.
+     * An endpoint counts as slower than another if at least 60% of its recent responses were slower (five out of
+     * eight). If both endpoints are idle, the threshold is 100%.
      */
     private static final double MOST = 0.6;
 
@@ -67,11 +67,11 @@ final class ExpectedWait {
     }
 
     /**
-     * Returns whether {@code endpoint} is slower than {@code other}, meaning that most of its recent responses took
-     * clearly longer.
+     * Returns whether {@code endpoint} is clearly slower than {@code other}. Normally, most of its recent responses
+     * must have been slower.
      *
-     * <p>If both endpoints are idle, all of those responses must have taken longer. The test is stricter under low load
-     * because an endpoint that is wrongly judged slow would then get no requests at all.
+     * <p>If both endpoints are idle, all recent responses must have been slower. The test is stricter because under low
+     * load the losing endpoint gets no requests at all.
      */
     private boolean isSlower(Endpoint endpoint, Endpoint other, long nanosOfOther, long nowNanos) {
         boolean quiet = endpoint.state().inFlight() + other.state().inFlight() == 0;
@@ -91,8 +91,8 @@ final class ExpectedWait {
     }
 
     /**
-     * Returns the length of the endpoint's queue if it gets one more request. The requests already in flight are scaled
-     * by weight: at an endpoint with twice the mean weight, each counts as half.
+     * Returns the endpoint's queue length, including one new request. Requests in flight are scaled by the endpoint's
+     * weight. For example, at twice the mean weight, four requests count as two.
      */
     private double queue(Endpoint endpoint) {
         return 1 + endpoint.state().inFlight() * meanWeight / endpoint.weight();

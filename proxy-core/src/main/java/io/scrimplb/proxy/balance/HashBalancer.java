@@ -27,18 +27,17 @@ final class HashBalancer implements Balancer {
     private final AtomicInteger cursor;
 
     /**
-     * The lookup table. An application's first table is built on its first request, because a table takes 64 KiB and
-     * most applications in a large installation are idle. Later tables are built in advance on the control thread,
-     * because building takes milliseconds.
+     * The lookup table. A table takes 64 KiB, so none is built until the application gets its first request. After
+     * that, replacement tables are built eagerly on the control thread, because building takes milliseconds.
      *
-     * <p>The reference is soft, so the table is discarded when memory is low and rebuilt on demand. Otherwise a few
-     * untrusted members could fill the heap with tables by announcing many applications.
+     * <p>The soft reference lets the JVM discard the table when memory is low. Otherwise, untrusted members could fill
+     * the heap by announcing many applications. A discarded table is rebuilt on demand.
      */
     private volatile SoftReference<MaglevTable> table = new SoftReference<>(null);
 
     /**
-     * @param cursor a flag that outlives this balancer, and is 0 until the application has had a request. If it is set,
-     *     the lookup table is built now instead of on first use
+     * @param cursor zero if the application has never received a request. If nonzero, the constructor builds the lookup
+     *     table right away
      */
     HashBalancer(List<Endpoint> endpoints, HashKey key, AtomicInteger cursor) {
         this.cursor = cursor;

@@ -4,12 +4,11 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * An immutable consistent-hashing table that maps each hash to an endpoint, called the owner of that hash. Most hashes
- * keep their owner when endpoints are added or removed (Eisenbud et al., "Maglev: A Fast and Reliable Software Network
- * Load Balancer", NSDI 2016, section 3.4).
+ * An immutable table that maps hashes to endpoints. Most mappings stay the same when endpoints are added or removed.
+ * See Eisenbud et al., "Maglev: A Fast and Reliable Software Network Load Balancer", NSDI 2016, section 3.4.
  *
- * <p>To fill the table, the owners take turns claiming a free slot. Each owner searches the slots in its own order, and
- * gets turns in proportion to its weight.
+ * <p>To fill the table, the endpoints take turns claiming a free slot and become its <em>owner</em>. Each endpoint
+ * searches the slots in a different order. Endpoints with a higher weight get more turns.
  */
 final class MaglevTable {
     /**
@@ -18,7 +17,7 @@ final class MaglevTable {
      */
     static final int SLOTS = 65_537;
 
-    /** With up to this many endpoints, a slot can store an endpoint's index in one byte instead of two. */
+    /** The maximum number of endpoints for a table with one-byte slots. More endpoints require two bytes per slot. */
     private static final int SMALL = 256;
 
     private final int slots;

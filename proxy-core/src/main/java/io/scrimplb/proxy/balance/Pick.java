@@ -71,17 +71,17 @@ public final class Pick {
     }
 
     /**
-     * Returns whether the endpoint is worth waiting for, because it could take this request as soon as it drops below
-     * its limit of requests in flight.
+     * Returns whether the endpoint is at its concurrency limit but is otherwise suitable. Such an endpoint is worth
+     * waiting for.
      */
     public boolean awaits(Endpoint endpoint) {
         return isFull(endpoint) && endpoint.fit() && endpoint.weight() > 0 && !wasTried(endpoint);
     }
 
     /**
-     * Returns whether a request that is tied to {@code endpoint} by a sticky cookie or hash key should still go there.
-     * A full endpoint qualifies, because the request can wait. An endpoint that has stopped or was already tried does
-     * not.
+     * Returns whether the request should stay with the endpoint that its sticky cookie or hash key selects. The request
+     * goes elsewhere if, for example, the endpoint has stopped or was already tried. If the endpoint is merely full,
+     * the request stays and waits.
      */
     boolean staysAt(Endpoint endpoint) {
         EndpointHealth health = endpoint.state().health();
@@ -290,8 +290,8 @@ public final class Pick {
             return false;
         }
         SlowStart start = endpoint.state().slowStart();
-        // During slow start, accept a new endpoint for only a random share of requests. Always accept it for requests
-        // with a hash key, or the same key would alternate between endpoints.
+        // During slow start, skip the endpoint at random to reduce its traffic. Never skip it for a hashed request,
+        // because the same key must keep going to the same endpoint.
         return start == null || keyed || start.share(nowNanos) > (next() >>> 11) * UNIT;
     }
 

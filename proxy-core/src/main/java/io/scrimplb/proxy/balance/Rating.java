@@ -3,9 +3,9 @@ package io.scrimplb.proxy.balance;
 import io.scrimplb.proxy.endpoint.Endpoint;
 
 /**
- * A policy's score for an endpoint, for one request. Lower is better.
+ * How well an endpoint suits a request, according to a balancing policy.
  *
- * @param value the score, never negative
+ * @param value the score, never negative. Lower is better
  */
 public record Rating(Measure measure, double value) {
     /** The quantity that a rating measures. */

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * Balancer#read}.
  */
 public interface RequestView {
-    /** Returns the client's address, as reported by trusted proxies if the request passed through any. */
+    /** Returns the client's address. Behind a trusted proxy, this is the address that the proxy reported. */
     InetAddress client();
 
     /** Returns the first value of a header, or null if it is absent. The name is case-insensitive. */
@@ -23,7 +23,10 @@ public interface RequestView {
     /** Returns the raw path without the query, or an empty string for a TCP session. */
     String path();
 
-    /** Returns the part of the request selected by a hash key, or null if it is absent. */
+    /**
+     * Returns the value to hash, such as the client's address or a cookie. Returns null if the request has no such
+     * value.
+     */
     default @Nullable String value(HashKey key) {
         return switch (key.source()) {
             case CLIENT -> client().getHostAddress();

@@ -9,20 +9,19 @@ import org.jspecify.annotations.Nullable;
 /**
  * Selects endpoints by weighted round robin.
  *
- * <p>Picture a circle on which each endpoint occupies an arc as long as its weight. Each pick moves a fixed step around
- * the circle and selects the endpoint there. The step is about 0.618 of the circle (the golden section), which spaces
- * each endpoint's turns evenly (three-gap theorem). The step is also coprime to the circumference, so every point is
- * visited once per round.
+ * <p>Picture a circle divided into one arc per endpoint. An arc's length is the endpoint's weight. For each request, a
+ * pointer advances by a fixed step and selects the arc that it lands on. A step of about 0.618 of the circle (the
+ * golden section) interleaves the endpoints evenly. The step is coprime to the circumference, so the pointer visits
+ * every position before repeating.
  *
- * <p>Only the ends of the arcs are stored, so a backend cannot increase memory use by announcing a huge weight.
+ * <p>Memory use does not depend on the weights, so huge weights are harmless.
  */
 final class RoundRobinBalancer implements Balancer {
     private static final double GOLDEN_SECTION = (Math.sqrt(5) - 1) / 2;
 
     /**
-     * Maximum number of step sizes to evaluate. The step size determines how evenly an endpoint's turns are spread over
-     * a round. In a test with 400 random sets of weights, this limit kept the longest gap between turns within 3 times
-     * the average gap.
+     * Maximum number of step sizes to try when looking for an even rotation. In tests with random weights, this was
+     * enough that no endpoint waited more than 3 times its average interval.
      */
     private static final int MAX_STEPS_TRIED = 64;
 
@@ -34,10 +33,7 @@ final class RoundRobinBalancer implements Balancer {
 
     private final Endpoint[] endpoints;
 
-    /**
-     * The cumulative weights. The endpoints are laid out on a circle as arcs that are proportional to their weights,
-     * and this array holds the end of each arc. The last element is the circumference.
-     */
+    /** The running totals of the endpoints' weights. For example, the weights 3, 1 and 2 give {@code [3, 4, 6]}. */
     private final int[] ends;
 
     private final int step;
@@ -56,7 +52,7 @@ final class RoundRobinBalancer implements Balancer {
         if (endpoints.length == 0) {
             return null;
         }
-        // An unusable endpoint loses its turn. Its share goes to the others in proportion to their weights.
+        // Skip unusable endpoints. This spreads their requests over the remaining endpoints by weight.
         int skips = Math.min(length(), MAX_SKIPS);
         for (int i = 0; i < skips; i++) {
             Endpoint due = due(cursor.getAndIncrement());
@@ -98,9 +94,8 @@ final class RoundRobinBalancer implements Balancer {
     }
 
     /**
-     * Returns the step size that spreads the endpoints' turns most evenly. Candidates near the golden section of {@code
-     * length} are compared by expanding {@code length / step} as a continued fraction. The candidate with the smallest
-     * partial quotients wins.
+     * Returns the step size that interleaves the endpoints most evenly. A step size is good if the continued fraction
+     * of {@code length / step} has only small terms. The search starts at the golden section of {@code length}.
      */
     private static int step(int length) {
         int first = (int) Math.round(length * GOLDEN_SECTION);

@@ -36,7 +36,10 @@ final class SplitBalancer implements Balancer {
      */
     private static final int NETWORK_BYTES = 8;
 
-    /** The endpoints of one or more application versions, and the percentage of clients that is sent to them. */
+    /**
+     * A group of endpoints that receives a fixed percentage of clients. A group covers one or more application
+     * versions.
+     */
     private record Group(List<Endpoint> endpoints, Balancer balancer, int percent) {
         Group copy() {
             return new Group(endpoints, balancer.copy(), percent);
@@ -100,14 +103,14 @@ final class SplitBalancer implements Balancer {
     private final boolean divides;
 
     /**
-     * Varies the client hash by application and version, so that the same clients are not always the first to get a new
-     * version.
+     * The salt for hashing clients, derived from the application and its versions. Without a salt, the same clients
+     * would always get new versions first.
      */
     private final long salt;
 
     /**
-     * A balancer that is used to extract the request data that the policy needs, such as a cookie. All versions use the
-     * same policy, so the data has to be read only once.
+     * Reads the balancing inputs, such as a sticky cookie, from each request. One reader is enough, because all
+     * versions use the same policy.
      */
     private final Balancer reader;
 
@@ -175,8 +178,8 @@ final class SplitBalancer implements Balancer {
     }
 
     /**
-     * Copies the request data needed for balancing into the pick. The version group is chosen later, together with the
-     * endpoint, because the groups may change while the request waits in a queue.
+     * Stores the request data needed for balancing in {@code pick}. No version is chosen yet, because the traffic split
+     * may change while the request waits in a queue.
      */
     @Override
     public void read(RequestView request, Pick pick) {
@@ -313,9 +316,9 @@ final class SplitBalancer implements Balancer {
                 return group;
             }
         }
-        // Every version group appears to be down, so the health check may be misconfigured. Ignore the check and use
-        // the first group that still accepts connections. Try the serving groups first, so that a bad check does not
-        // activate a standby version.
+        // All version groups seem to be down, which suggests a misconfigured health check. Fall back to the first group
+        // that still accepts connections. Try the standby groups last, so that a faulty check does not cause a
+        // failover.
         for (Group group : serving) {
             if (group.accepts()) {
                 return null;

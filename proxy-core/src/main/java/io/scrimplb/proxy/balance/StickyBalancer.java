@@ -95,8 +95,8 @@ final class StickyBalancer implements Balancer {
         if (token == null || token.equals(pick.token())) {
             return null;
         }
-        // The response came from an endpoint that the client's cookie does not name, for example after a retry. Do not
-        // replace the cookie if the original endpoint is still usable, because the client's session is stored there.
+        // The response came from a different endpoint than the cookie names, perhaps after a retry. Keep the cookie if
+        // the original endpoint is still usable, because the client's session lives there.
         Endpoint bound = named(pick);
         boolean lasts = bound != null
                 && !pick.isSessionLost()

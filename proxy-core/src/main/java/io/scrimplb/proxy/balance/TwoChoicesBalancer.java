@@ -6,11 +6,11 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares two endpoints and selects the endpoint with the lower {@link ExpectedWait} (Mitzenmacher, "The Power of Two
- * Choices in Randomized Load Balancing", IEEE TPDS 12(10), 2001).
+ * Picks two endpoints and uses the one with the lower {@link ExpectedWait}. See Mitzenmacher, "The Power of Two Choices
+ * in Randomized Load Balancing", IEEE TPDS 12(10), 2001.
  *
- * <p>The first candidate is chosen by round robin. The second is random and wins only if it is clearly better. As long
- * as all endpoints perform equally, traffic therefore follows the weights, even over a few requests.
+ * <p>The first candidate comes from weighted round robin. The second is random, and wins only if it is clearly better.
+ * With equally fast endpoints, the result is plain weighted round robin.
  */
 final class TwoChoicesBalancer implements Balancer {
     /**

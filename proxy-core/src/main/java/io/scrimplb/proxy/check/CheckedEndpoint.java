@@ -21,8 +21,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks one endpoint periodically and records its health. {@link HealthChecks} calls most methods on this object's
- * event loop.
+ * Checks one endpoint periodically and records its health. Each instance is assigned an event loop, on which most
+ * methods run.
  */
 final class CheckedEndpoint implements EndpointHealth.Checker {
     /**
@@ -60,7 +60,7 @@ final class CheckedEndpoint implements EndpointHealth.Checker {
     /** Time of the last logged failure, or null if none has been logged. */
     private @Nullable Long loggedNanos;
 
-    /** Whether the endpoint's current failure was logged. A recovery is logged only if the failure was. */
+    /** Whether the endpoint's current failure was logged. If so, the recovery will be logged too. */
     private boolean logged;
 
     /** The latest result, published for other threads. */
@@ -92,8 +92,9 @@ final class CheckedEndpoint implements EndpointHealth.Checker {
     }
 
     /**
-     * Remembers {@code wanted} as the newest check settings, and returns whether they differ from the previous ones. If
-     * so, the caller must pass them to {@code retarget} on the event loop.
+     * Records the latest health check settings.
+     *
+     * @return true if the settings have changed. The caller must then call {@code retarget} on the event loop
      */
     boolean next(CheckTarget wanted) {
         boolean different = !wanted.equals(latest);
@@ -125,8 +126,8 @@ final class CheckedEndpoint implements EndpointHealth.Checker {
     }
 
     /**
-     * Restarts checking as soon as possible. Unless the checks are for this host's own endpoints, earlier results are
-     * discarded, so the endpoint must pass a new check to count as healthy.
+     * Restarts the health checks as soon as possible. A load balancer treats the endpoint as unhealthy until a new
+     * check passes. When a host checks its own endpoints, earlier results stay valid.
      */
     private void start() {
         if (stopped) {
@@ -154,8 +155,8 @@ final class CheckedEndpoint implements EndpointHealth.Checker {
     }
 
     /**
-     * Brings the next check forward if this load balancer has just become responsible for checking the endpoint. While
-     * another load balancer was responsible, checks ran only about once a minute here, so the next one may be far off.
+     * Handles a change in which load balancer checks this endpoint. If this load balancer has taken over, the next
+     * check is moved earlier. Otherwise that check could be about a minute away.
      */
     void shareChanged() {
         ScheduledFuture<?> planned = next;
@@ -261,8 +262,8 @@ final class CheckedEndpoint implements EndpointHealth.Checker {
             }
             hinted &= !passed;
         } else if (series.healthy() && checks.loops().dialer().lacksTunnel(key.address())) {
-            // The tunnel to the endpoint is down. Require a new successful check, because a different process may be
-            // running behind the tunnel by the time it reconnects.
+            // The tunnel to the endpoint is down. The endpoint may have restarted by the time the tunnel is back, so it
+            // must pass a new check.
             health.requireCheck();
             series.restart();
         }

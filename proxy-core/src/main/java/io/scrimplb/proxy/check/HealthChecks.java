@@ -19,12 +19,12 @@ import java.util.function.Predicate;
 /**
  * Runs the periodic health checks of a proxy. Thread-safe.
  *
- * <p>Load balancers in a cluster can divide the endpoints among themselves. Each checks its own endpoints at the
- * configured interval, and the rest about once a minute.
+ * <p>In a cluster, the endpoints can be divided among the load balancers. A load balancer checks its assigned endpoints
+ * at the configured interval, and all others about once a minute.
  *
- * <p>When a load balancer finds an unhealthy endpoint, its peers are notified through {@link #doubt}. They verify the
- * report with their own checks, so a load balancer with a broken network cannot mislead them. All load balancers then
- * keep checking the endpoint until it recovers.
+ * <p>A load balancer that finds an unhealthy endpoint notifies its peers (see {@link #doubt}). The peers run their own
+ * checks, in case the fault lies in the sender's network. All load balancers then keep checking the endpoint until it
+ * recovers.
  */
 public final class HealthChecks {
     /**
@@ -39,8 +39,8 @@ public final class HealthChecks {
     private final Map<EndpointState, CheckedEndpoint> checked = new IdentityHashMap<>();
 
     /**
-     * The {@link System#nanoTime()} at which the last added endpoint gets its first check. The next new endpoint is
-     * scheduled slightly later, so that adding many endpoints does not cause a burst of checks.
+     * The {@link System#nanoTime()} at which the most recently added endpoint gets its first check. First checks are
+     * staggered to avoid a burst.
      */
     private final AtomicLong lastFirstNanos = new AtomicLong(System.nanoTime());
 
@@ -141,9 +141,9 @@ public final class HealthChecks {
     }
 
     /**
-     * Returns the latest result for each endpoint that has been checked at least once.
+     * Returns the latest check result of each selected endpoint. Omits endpoints that have never been checked.
      *
-     * @param endpoints selects the endpoints
+     * @param endpoints returns true for the endpoints to include
      */
     public synchronized Map<EndpointKey, LastCheck> last(Predicate<EndpointKey> endpoints) {
         Map<EndpointKey, LastCheck> found = new HashMap<>();

@@ -22,7 +22,7 @@ final class CompressionBudget {
      */
     static final long BURST_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** Once usage is tracked for this many tenants, idle tenants are forgotten before a new one is added. */
+    /** Idle tenants are removed from the map only once it reaches this size. */
     private static final int FEW_TENANTS = 64;
 
     private final LongSupplier memoryLimit;
@@ -69,8 +69,8 @@ final class CompressionBudget {
     }
 
     /**
-     * Returns whether the tenant may spend more CPU time on compression. The last quarter of the event loop's time
-     * budget is reserved for the operator's applications. Tenants are refused once only that quarter is left.
+     * Returns whether the tenant may spend more CPU time on compression. The last quarter of the event loop's budget is
+     * reserved for the operator.
      *
      * @param tenant the tenant, or an empty string for the operator
      */

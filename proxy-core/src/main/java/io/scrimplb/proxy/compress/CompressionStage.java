@@ -25,8 +25,7 @@ public final class CompressionStage implements ResponseStage {
     private final List<ContentCoding> accepted;
 
     /**
-     * The {@code If-None-Match} header as the client sent it, which tells which compressed copies the client has
-     * cached. Empty if the header names no such copy.
+     * The request's original {@code If-None-Match} value. Empty unless it contains the ETag of a compressed response.
      */
     private final String cachedTags;
 
@@ -35,9 +34,9 @@ public final class CompressionStage implements ResponseStage {
     /**
      * Prepares to compress the response to {@code request}.
      *
-     * @param tenant the tenant whose compression budget is charged
-     * @param edits the request's header edits. This constructor adds edits that turn ETags such as {@code W/"a-gzip"}
-     *     back into the {@code "a"} that the application issued
+     * @param tenant the tenant to charge for the compression
+     * @param edits receives changes to the request headers. The changes restore the application's original ETags, so
+     *     that {@code W/"a-gzip"} becomes {@code "a"}
      */
     public CompressionStage(Compressors compressors, String tenant, RequestHead request, HeaderEdits edits) {
         this.compressors = compressors;
@@ -45,9 +44,10 @@ public final class CompressionStage implements ResponseStage {
         boolean unchanged = !value(request, "range").isEmpty() || hasNoTransform(value(request, "cache-control"));
         accepted = unchanged ? List.of() : ContentCoding.accepted(value(request, "accept-encoding"));
         List<ContentCoding> all = List.of(ContentCoding.values());
-        // Turn ETags such as W/"a-gzip" back into "a", so that the application recognizes them. For GET and HEAD, skip
-        // encodings that this response cannot use. Otherwise a range request, which is never compressed, could get a
-        // 304 for a cached gzip copy, and Chromium would read the range from the gzipped bytes.
+        // Turn ETags such as W/"a-gzip" back into "a", so that the application recognizes them.
+        // Exception: leave the tag alone if this GET or HEAD cannot get a gzip response, as with a range request.
+        // Otherwise the application would answer 304, and Chromium would read the wrong bytes from its cached gzip
+        // copy.
         boolean reads = request.methodIs("GET") || request.methodIs("HEAD");
         cachedTags = restoreTags(request, "If-None-Match", reads ? accepted : all, edits);
         restoreTags(request, "If-Match", all, edits);
@@ -108,9 +108,8 @@ public final class CompressionStage implements ResponseStage {
     }
 
     /**
-     * Makes a 304 response carry the ETag under which the client cached its compressed copy. For example, the
-     * application's {@code "a"} becomes {@code W/"a-gzip"}. Without the matching ETag, the cache would not find its
-     * stored response (RFC 9111, 4.3.4).
+     * Rewrites the ETag of a 304 response to match the client's cached, compressed copy. For example, {@code "a"}
+     * becomes {@code W/"a-gzip"}. Caches use the ETag to find the stored response (RFC 9111, 4.3.4).
      */
     private void repeatCachedTag(String own, Response response) {
         for (ContentCoding coding : accepted) {

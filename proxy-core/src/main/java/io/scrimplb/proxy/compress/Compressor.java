@@ -11,9 +11,8 @@ import java.util.function.Consumer;
 final class Compressor implements BodyTransformer {
 
     /**
-     * Caps the time that one encoder call is charged to the compression budget. The cap is this value plus {@link
-     * #MAX_NANOS_PER_BYTE} for each input byte. Without it, a thread pause such as garbage collection would count as
-     * compression time and use up the budget.
+     * The time charged for an encoder call is capped, so that a garbage collection pause cannot use up the compression
+     * budget. The cap is this base amount plus an allowance for each input byte.
      */
     private static final long MAX_NANOS_PER_CALL = 2_000_000;
 
@@ -31,8 +30,8 @@ final class Compressor implements BodyTransformer {
     private boolean unflushed;
 
     /**
-     * @param budget the budget, in which the compressor's memory has already been reserved
-     * @param piece a scratch buffer, used only during a call
+     * @param budget the compression budget. The caller must already have reserved this compressor's memory
+     * @param piece a scratch buffer, whose contents need not survive between calls
      */
     Compressor(ContentCoding coding, Encoder encoder, CompressionBudget budget, String tenant, byte[] piece) {
         this.coding = coding;

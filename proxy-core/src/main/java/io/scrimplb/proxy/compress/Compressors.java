@@ -13,8 +13,8 @@ public final class Compressors {
     private static final int MEMORY_PART = 3;
 
     /**
-     * New responses are sent uncompressed once more than this fraction of the memory budget is in use. Otherwise
-     * compression could force the proxy to close connections to free memory.
+     * New responses are sent uncompressed while more than 70% of the memory budget is in use. Skipping compression is
+     * better than running out of memory and closing connections.
      */
     private static final double MAX_UTILIZATION = 0.7;
 
@@ -48,7 +48,7 @@ public final class Compressors {
     }
 
     /**
-     * Opens a compressor for the first accepted coding that is currently available. The caller must close it.
+     * Opens a compressor, which the caller must close. The codings that the client accepts are tried in order.
      *
      * @param length the content length, or a negative value if unknown
      * @return the compressor, or null if the response must be sent uncompressed

@@ -34,9 +34,10 @@ enum ContentCoding {
     }
 
     /**
-     * Returns the codings that the client accepts, most preferred first (RFC 9110, 12.5.3). A coding is omitted if the
-     * client ranks it below an uncompressed response. On a tie, zstd wins only if the client names it explicitly,
-     * because many clients that send {@code *} cannot decode zstd.
+     * Returns the compression formats that the client accepts, most preferred first (RFC 9110, 12.5.3). Omits formats
+     * that the client ranks below {@code identity}.
+     *
+     * <p>A tie goes to gzip unless the client lists zstd by name. Many clients send {@code *} but cannot decode zstd.
      */
     static List<ContentCoding> accepted(String acceptEncoding) {
         AcceptEncoding client = new AcceptEncoding(acceptEncoding);

@@ -4,8 +4,8 @@ import java.nio.ByteBuffer;
 import java.util.function.Consumer;
 
 /**
- * Encodes one stream in a compressed format. Native memory is allocated on the first write. The output consumer must
- * not keep a buffer after it returns.
+ * Compresses one stream. Native memory is allocated on the first write. Output buffers are valid only during the call
+ * to the consumer.
  */
 interface Encoder {
 
@@ -22,7 +22,7 @@ interface Encoder {
     void flush(Consumer<ByteBuffer> out);
 
     /**
-     * Frees the native memory and switches to uncompressed blocks, which cost no more than a copy. May only be called
+     * Stops compressing and frees the native memory. Later data is written as uncompressed blocks. May only be called
      * directly after {@link #flush}.
      */
     void storeFromNowOn();

@@ -11,7 +11,7 @@ import org.slf4j.LoggerFactory;
 /** Writes one frame of Zstandard (RFC 8878) with the native library of zstd-jni. */
 final class ZstdEncoder implements Encoder {
 
-    /** This level compresses as well as gzip level 4, in a quarter of the time. */
+    /** Level 3 matches the compression ratio of gzip level 4 and is four times as fast. */
     private static final int LEVEL = 3;
 
     // Sizes of zstd's window and search tables, as base-2 logarithms. They are kept small because the defaults need 3.5

@@ -25,11 +25,11 @@ public final class Endpoint {
     /**
      * Creates an endpoint.
      *
-     * @param version the application version, or empty if there is none
-     * @param child describes the child load balancer at this address, or null for an application
-     * @param name tells apart several endpoints of one application on the same cluster member; may be empty
-     * @param content the directory or Unix socket behind the endpoint; empty if the application listens on the port
-     *     itself
+     * @param version the application version; may be empty
+     * @param child null unless the endpoint is a child load balancer
+     * @param name a name such as a container name, needed if one member runs several endpoints of the application; may
+     *     be empty
+     * @param content the directory or Unix socket behind the endpoint; empty for an ordinary port
      */
     public Endpoint(
             EndpointKey key,
@@ -65,14 +65,14 @@ public final class Endpoint {
     }
 
     /**
-     * Returns whether the endpoint may serve a different path than the one requested. For example, a file server may
-     * serve a fallback file, and a child load balancer may rewrite the path.
+     * Returns whether the endpoint may serve a path other than the requested one. For example, a file server may serve
+     * a fallback file, and a child load balancer may rewrite the path.
      *
-     * <p>Access filters must check the path that is really served. The proxy therefore asks such an endpoint first, by
-     * sending a request with the {@link LocalContent#QUESTION} header value.
+     * <p>Access filters must check the final path. The proxy therefore asks such an endpoint for the final path in a
+     * preflight request; see {@link LocalContent#QUESTION}.
      *
-     * <p>An ordinary application must never be asked. It would ignore the header and execute the request before access
-     * has been checked.
+     * <p>Never send a preflight request to an ordinary application. It would execute the request, although access has
+     * not been checked yet.
      */
     public boolean mayChangePath() {
         return content.isPresent() && content.get().mayChangePath();
@@ -123,8 +123,8 @@ public final class Endpoint {
     }
 
     /**
-     * Returns a label for log messages, normally the address. The address of an endpoint behind a tunnel is made up and
-     * would not help the operator, so its label names the cluster member instead.
+     * Returns a label for log messages, normally the address. A tunnelled endpoint has only a synthetic address, so it
+     * is labelled with its member's name instead.
      */
     public String shown() {
         return TunnelAddress.is(address().getAddress())

@@ -18,14 +18,14 @@ public final class EndpointState {
     static final long FAULT_QUIET_NANOS = 60_000_000_000L;
 
     /**
-     * How long the proxy stops reusing connections to an endpoint after it has sent extra bytes beyond the end of a
-     * response.
+     * How long to distrust an endpoint that has sent bytes past the end of a response. During this time, clients do not
+     * share connections to the endpoint.
      */
     public static final Duration SURPLUS_MEMORY = Duration.ofHours(1);
 
     /**
-     * A connect that takes less than this cannot have been delayed by a lost first packet, because TCP waits a second
-     * before resending it (RFC 6298, 2.1).
+     * A connect delay below this threshold is not due to packet loss. TCP waits about a second before it resends a lost
+     * SYN (RFC 6298, 2.1).
      */
     private static final long LOST_PACKET_NANOS = 800_000_000L;
 
@@ -66,8 +66,8 @@ public final class EndpointState {
     }
 
     /**
-     * Returns the detector for servers with few workers, where an idle keep-alive connection can occupy a worker and
-     * leave other connections unanswered.
+     * Returns the detector that notices when idle keep-alive connections tie up the endpoint's workers. This can happen
+     * on servers that have only a few workers.
      */
     public BlockedWorkerDetector blockedWorker() {
         return blockedWorker;
@@ -102,7 +102,10 @@ public final class EndpointState {
         load = reported;
     }
 
-    /** Returns the expected resource use of the requests in flight, or null unless {@link #countUse} was called. */
+    /**
+     * Returns the estimated CPU and memory use of the requests in flight. Returns null until {@link #countUse} has
+     * enabled the estimate.
+     */
     public @Nullable ExpectedUse expectedUse() {
         return expectedUse;
     }
@@ -145,7 +148,10 @@ public final class EndpointState {
         counters.streams(change);
     }
 
-    /** Returns the estimator for how long to wait for a connection before trying another endpoint. */
+    /**
+     * Returns the endpoint's adaptive connect delay. If connecting takes longer than this delay, the proxy may try
+     * another endpoint.
+     */
     public ConnectAttemptDelay connectPatience() {
         return connectPatience;
     }
@@ -162,9 +168,9 @@ public final class EndpointState {
         }
         long slowNanos = health.ejection().slowNanos(nowNanos);
         if (health.ejection().connected(nowNanos) && slowNanos > 0 && slowNanos < LOST_PACKET_NANOS) {
-            // The endpoint was marked unreachable for connecting slowly, but it is only far away: packet loss would
-            // have taken longer. Record its connect time, so that the proxy waits longer next time. Normally only the
-            // fastest of several parallel attempts is recorded, which a distant endpoint may never be.
+            // We marked this endpoint unreachable because it was slow to connect. It seems to be merely far away, since
+            // a lost packet would have caused a longer delay. Record its connect time here, so that we wait longer in
+            // future. (The usual code records only the fastest of several parallel attempts.)
             connectPatience.connected(connectPatience.nanos() + slowNanos);
         }
         if (!fault.isEmpty()) {
@@ -199,11 +205,12 @@ public final class EndpointState {
     }
 
     /**
-     * Returns whether the endpoint has sent extra bytes beyond the end of a response within the last {@link
-     * #SURPLUS_MEMORY}. If so, its connections are not shared between clients, because extra bytes that arrive late
-     * could be mistaken for the response to the next client's request.
+     * Returns whether the endpoint has recently sent extra bytes after the end of a response. Such bytes could be
+     * mistaken for the response to another client's request, so the endpoint's connections must not be shared between
+     * clients.
      *
      * @param nowNanos the current {@link System#nanoTime()}
+     * @see #SURPLUS_MEMORY
      */
     public boolean sendsSurplus(long nowNanos) {
         long last = surplusNanos;

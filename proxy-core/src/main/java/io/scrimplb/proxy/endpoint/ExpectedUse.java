@@ -3,9 +3,11 @@ package io.scrimplb.proxy.endpoint;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Estimates an endpoint's CPU and memory use between load reports. The estimate is the reported load, adjusted for the
- * requests that have started and finished since. It never falls below the total cost of the requests in flight, because
- * requests queued inside the application do not show up in a report. Thread-safe.
+ * Estimates an endpoint's CPU and memory use between load reports. Thread-safe.
+ *
+ * <p>The estimate starts from the last report and is adjusted as requests start and finish. It never drops below the
+ * total cost of the requests in flight. That floor is needed because reports miss requests that are queued inside the
+ * application.
  */
 public final class ExpectedUse {
     private static final double MICROS = 1e6;
@@ -27,8 +29,8 @@ public final class ExpectedUse {
     }
 
     /**
-     * Takes the requests now in flight as the baseline for a new load report. The report is assumed to include their
-     * cost, so estimates add only the change from this point on.
+     * Resets the baseline when a load report arrives. We assume that the reported load already includes the requests in
+     * flight.
      */
     void reported() {
         reportedMicroCores = microCores.get();

@@ -17,27 +17,27 @@ public final class ResponseTime {
     static final long HALF_LIFE_NANOS = 5_000_000_000L;
 
     /**
-     * How far a slow response pulls the average up, as a fraction of the difference between the two. Finagle uses 1,
-     * but then a single slow response diverts traffic from its endpoint for seconds. In a simulation with 1% slow
-     * requests, that raised the 99th percentile latency by 20%.
+     * The weight given to a slower-than-average sample. Finagle uses 1, but then a single slow response keeps traffic
+     * away from an endpoint for seconds. In a simulation with 1% slow requests, a weight of 1 made p99 latency 20%
+     * worse.
      */
     private static final double RISE = 0.3;
 
     /**
-     * A response time is ignored if it arrives this soon after the last recorded one, unless it is unusually slow.
-     * Otherwise the event loops would contend for the same cache line on every request.
+     * Minimum interval between samples, so that event loops do not contend for the same cache line on every request. An
+     * unusually slow response is always recorded.
      */
     private static final long SAMPLE_NANOS = 1_000_000;
 
     /**
-     * A fast response pulls the average down by at least this fraction of the difference between the two. This lets the
-     * average recover quickly from a single slow response, even at high request rates.
+     * The minimum weight given to a faster-than-average sample. This minimum lets the average recover quickly after one
+     * slow response, even at high request rates.
      */
     private static final double FALL = 0.2;
 
     /**
-     * The unit for packing a response time into one byte, as {@code sqrt(nanos / UNIT_NANOS)}. The square root lets a
-     * byte cover up to 4 s and still keeps short times precise: around 16 ms, one step is 2 ms.
+     * A response time is packed into one byte as {@code sqrt(nanos / UNIT_NANOS)}. This encoding covers up to 4 s and
+     * is most precise for short times. For example, the resolution at 16 ms is 2 ms.
      */
     private static final long UNIT_NANOS = 62_500;
 
@@ -78,8 +78,8 @@ public final class ResponseTime {
     private long recent;
 
     /**
-     * Returns the fraction of the last eight responses that took longer than {@code nanos}, or 0 if there have been
-     * fewer than four. While no responses arrive, the recorded times gradually shrink, so that an unused endpoint does
+     * Returns the fraction of recent responses that took longer than {@code nanos}. Considers the last eight responses,
+     * and returns 0 if there are fewer than four. The recorded times decay while the endpoint is idle, so that it does
      * not look slow forever.
      */
     public double shareAbove(double nanos, long nowNanos) {

@@ -10,9 +10,7 @@ package io.scrimplb.proxy.endpoint;
 public record SlowStart(long beganNanos, long lengthNanos) {
     private static final int STEPS = 10;
 
-    /**
-     * Returns the fraction of its normal traffic that the endpoint should receive now, greater than 0 and at most 1.
-     */
+    /** Returns the current traffic multiplier for the endpoint. It rises from 0.1 to 1. */
     public double share(long nowNanos) {
         long elapsed = Math.max(0, nowNanos - beganNanos);
         return elapsed >= lengthNanos ? 1 : (double) (STEPS * elapsed / lengthNanos + 1) / STEPS;

@@ -1,6 +1,7 @@
 /**
- * The addresses of applications. Each snapshot has its own {@link io.scrimplb.proxy.endpoint.Endpoint} objects; the {@link
- * io.scrimplb.proxy.endpoint.EndpointState} of an address stays the same as long as the address is in use.
+ * Endpoints, the addresses at which applications listen. Each configuration snapshot has its own {@link
+ * io.scrimplb.proxy.endpoint.Endpoint} objects. An endpoint's {@link io.scrimplb.proxy.endpoint.EndpointState} is
+ * carried over from one snapshot to the next.
  */
 @NullMarked
 package io.scrimplb.proxy.endpoint;

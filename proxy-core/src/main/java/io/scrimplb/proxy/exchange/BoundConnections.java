@@ -6,14 +6,16 @@ import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds the endpoint connections that are reserved for one client connection. Schemes such as NTLM authenticate a whole
- * connection (see {@link io.scrimplb.proxy.http.RequestHead#connectionLogin}), so another client that reused it would
- * inherit the login. These connections are therefore never pooled, and are closed together with the client connection.
+ * Holds the endpoint connections that are reserved for one client connection. They are never pooled, and are closed
+ * when the client disconnects.
+ *
+ * <p>This is needed for schemes such as NTLM, which {@linkplain io.scrimplb.proxy.http.RequestHead#connectionLogin
+ * authenticate a whole connection}. Sharing such a connection would give the login to another client.
  */
 public final class BoundConnections {
     /**
-     * Maximum number of endpoint connections that one client connection can reserve. A client needs one for each
-     * application to which it has logged in with a scheme such as NTLM. Beyond the limit, the oldest is closed.
+     * How many endpoint connections one client connection may reserve. A client needs a reserved connection for each
+     * application that uses NTLM or a similar login. At the limit, the oldest is closed.
      */
     static final int MAX = 4;
 

@@ -22,8 +22,8 @@ final class CdnLoop {
     static final int MAX_PASSES = 10;
 
     /**
-     * Maximum number of times that a request may be forwarded from a parent load balancer to a child. These hops have
-     * their own name in the {@code CDN-Loop} header and do not count towards {@code MAX_PASSES}.
+     * Maximum number of parent-to-child hops for a request in a tree of load balancers. These hops do not count towards
+     * {@code MAX_PASSES}.
      */
     static final int MAX_CHILD_PASSES = 64;
 

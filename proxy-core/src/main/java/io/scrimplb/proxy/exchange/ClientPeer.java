@@ -36,8 +36,8 @@ public record ClientPeer(
     }
 
     /**
-     * Returns whether this client's forwarding headers are trusted. If the connection began with a PROXY header, this
-     * checks the client address in that header instead of the sender's address.
+     * Returns whether this client's forwarding headers are trusted, based on its address. With the PROXY protocol, the
+     * address comes from the PROXY header.
      */
     boolean trusted(TrustedNetworks networks) {
         return !addresses.anonymous() && networks.contains(inet);
@@ -50,8 +50,8 @@ public record ClientPeer(
     }
 
     /**
-     * Returns {@code known}, or a dummy address if it is null. A connection that was just reset has no address, but it
-     * serves no requests either, so any value will do.
+     * Replaces a null address with a dummy. The address is null only if the connection has been reset, so the dummy is
+     * never used for a request.
      */
     private static InetSocketAddress address(@Nullable InetSocketAddress known) {
         return known != null ? known : new InetSocketAddress(0);

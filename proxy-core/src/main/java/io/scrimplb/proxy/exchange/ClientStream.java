@@ -48,10 +48,11 @@ public interface ClientStream {
     }
 
     /**
-     * Reserves an endpoint connection for this client, which may have authenticated on it.
+     * Reserves an endpoint connection for this client. Schemes such as NTLM authenticate a whole connection, so other
+     * clients must not reuse it.
      *
-     * <p>For an HTTP/2 client, the endpoint connection is closed instead. Such a client may be a proxy for several
-     * users, who must not share the authentication.
+     * <p>An HTTP/2 client may itself be a proxy for several users. For such a client, this method closes the endpoint
+     * connection instead.
      */
     default void bind(BoundConnections.Connection connection) {
         connection.close();
@@ -65,7 +66,7 @@ public interface ClientStream {
         return null;
     }
 
-    /** Asks the client of a multiplexed connection to send further requests on a new connection. */
+    /** Asks an HTTP/2 or HTTP/3 client to use a new connection for further requests. */
     default void refuseNewStreams() {}
 
     /** Returns the client channel if body bytes are written to it unmodified, otherwise null. */
@@ -89,15 +90,14 @@ public interface ClientStream {
     /**
      * Sends the head of the final response.
      *
-     * @param body configured by this method to convert the endpoint's body to the client's framing
-     * @param mayPersist whether the exchange allows another request on the connection
+     * @param body the response body. This method sets its output framing to suit the client
+     * @param mayPersist whether the connection may stay open for another request
      */
     void responseHead(ResponseHead head, RequestFacts facts, MessageBody body, boolean mayPersist);
 
     /**
-     * Returns whether the client has requested an upgrade for which any 2xx status means success, such as a WebSocket
-     * over HTTP/2. An ordinary 2xx response from the endpoint must then not be forwarded; only {@link #upgraded} may
-     * report success.
+     * Returns whether an ordinary 2xx response must be withheld from the client. This applies to WebSockets over
+     * HTTP/2, where the client treats any 2xx as a successful upgrade. Only {@link #upgraded} may report success.
      */
     default boolean mustUpgrade() {
         return false;
@@ -136,7 +136,7 @@ public interface ClientStream {
     void upgraded(
             ResponseHead head, ByteRelay.Events upgrade, EndpointStream endpoint, ByteBuf afterHead, long idleNanos);
 
-    /** Drops the reference to an exchange that has ended and must no longer be called. */
+    /** Detaches this stream from its finished exchange. The stream must not call the exchange again. */
     void forgetExchange();
 
     /**
@@ -147,7 +147,7 @@ public interface ClientStream {
     void exchangeEnded(boolean requestRead);
 
     /**
-     * Aborts the response in a way that shows the client that it is incomplete.
+     * Aborts the response so that the client cannot mistake it for a complete response.
      *
      * @param clientStalls whether the client has stopped reading
      */

@@ -12,11 +12,11 @@ import org.jspecify.annotations.Nullable;
  * responses, so an application cannot trigger a retry.
  */
 enum DeclineReason {
-    /** No endpoint received the request, but the child expects an endpoint to be available soon. */
+    /** The child load balancer did not forward the request, but expects to have an endpoint available soon. */
     FOR_NOW("for-now"),
     /** No endpoint got the request. */
     UNTOUCHED("untouched"),
-    /** One endpoint received the request but did not respond. The child load balancer has not retried the request. */
+    /** The child load balancer forwarded the request once, got no response, and did not retry. */
     UNANSWERED("unanswered");
 
     static final String FIELD = "scrimp-declined";
@@ -50,8 +50,9 @@ enum DeclineReason {
     }
 
     /**
-     * Returns the error to send to the client if a child load balancer declined the request with {@code status}, and no
-     * other endpoint accepts it.
+     * Returns the error to send to the client when a declined request cannot be retried elsewhere.
+     *
+     * @param status the status code of the child load balancer's response
      */
     LocalReply reply(int status) {
         if (this == UNANSWERED) {

@@ -29,34 +29,29 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stops clients from bypassing access filters by reaching restricted content through another URL. For example, {@code
- * /admin} may require a login while a rewrite maps a public URL to it.
+ * Prevents clients from reaching restricted content through an unrestricted URL. For example, a public URL might be
+ * rewritten to {@code /admin}.
  *
- * <p>The path that is actually served is called the <em>destination</em>. It differs from the requested path after a
- * rewrite, or when an index or fallback file (a <em>substitute</em>) is served. To learn the destination, the proxy may
- * have to ask the file server or child load balancer.
+ * <p>The <em>destination</em> is the path that is actually served. It may result from a rewrite, or it may be a
+ * <em>substitute</em> (an index or fallback file). Sometimes the proxy has to ask the endpoint for the destination.
  *
- * <p>This check runs after the route's filters, and adds two more sets of filters:
+ * <p>After the route's normal filters, this check runs:
  *
  * <ul>
- * <li>The filters that the same route would apply to the destination.
- * <li>The access filters of any <em>sibling</em> whose route matches the destination. A sibling is another application
- * that forwards to the same server program. The match ignores case and includes the {@linkplain RequestPath#aliases
- * aliases} of the path.
+ * <li>The route's filters for the destination.
+ * <li>The access filters of <em>siblings</em>, which are other applications on the same server. A sibling's filters run
+ * if its route matches the destination or an {@linkplain RequestPath#aliases alias}, ignoring case.
  * </ul>
  *
- * <p>Each instance handles one request and is confined to its event loop.
+ * <p>Each instance handles one request and is confined to an event loop.
  */
 final class DestinationCheck {
-    /**
-     * The status with which an endpoint answers when the proxy asks which path it would serve (see {@link
-     * LocalContent#QUESTION}).
-     */
+    /** The HTTP status of a successful reply to a file query. See {@link LocalContent#QUESTION}. */
     static final int ANSWER_STATUS = 204;
 
     /**
-     * Maximum number of paths accepted when an endpoint is asked what it would serve (see {@link FileQuestion}). Each
-     * of up to 16 levels of load balancers may report a rewritten path, and the file server adds the path of the file.
+     * Maximum number of paths in an endpoint's answer to a {@link FileQuestion}. This allows one rewritten path for
+     * each of 16 levels of load balancers, plus one path for the file server.
      */
     private static final int MAX_ANSWERED_PATHS = 17;
 
@@ -69,15 +64,15 @@ final class DestinationCheck {
     private static final int MAX_PREFIX_SEGMENTS = 8;
 
     /**
-     * Maximum number of index and fallback file names that are checked against the access filters in advance. If an
-     * application has more, the proxy asks the endpoint which file it will serve and checks only the answer (see {@link
-     * FileQuestion}). Without the limit, a tenant could make every request expensive by announcing thousands of names.
+     * The maximum number of index and fallback files to check for access restrictions. The limit stops a tenant from
+     * slowing down requests by listing thousands of files. Above the limit, the proxy asks the endpoint which file it
+     * will serve; see {@link FileQuestion}.
      */
     private static final int MAX_PREDICTED_SUBSTITUTES = 4;
 
     /**
-     * If a directory path has at most this many bytes, the proxy checks in advance whether filters protect its index
-     * files. For a longer path, the proxy asks the endpoint which file it will serve.
+     * For short directory paths, the proxy checks access to every possible index file. Above this path length, it asks
+     * the endpoint which file will be served.
      */
     private static final int MAX_PREDICTED_DIRECTORY_BYTES = 512;
 
@@ -100,8 +95,8 @@ final class DestinationCheck {
     private int passed;
 
     /**
-     * The upstreams of the newest snapshot, used to find endpoints that appeared while the request was waiting. Empty
-     * except while the response to a {@link FileQuestion} is being checked.
+     * The current upstreams, which may have gained endpoints since the request was routed. Empty except while handling
+     * the response to a file query.
      */
     private Map<String, Upstream> latest = Map.of();
 
@@ -132,8 +127,8 @@ final class DestinationCheck {
     }
 
     /**
-     * Returns the reply with which a child load balancer hands a request back to its parent. It is used when the child
-     * would serve a path for which the parent has not checked access. The parent may then try another child.
+     * Returns a reply that hands the request back to the parent load balancer, which may try another child. Used when
+     * the request leads to a path that the parent's access checks did not cover.
      */
     static LocalReply notCheckedByParent() {
         return DeclineReason.UNTOUCHED.mark(LocalReply.NO_ENDPOINT);
@@ -149,8 +144,9 @@ final class DestinationCheck {
     }
 
     /**
-     * Creates the check for a request. Returns null, without allocating, if no check is needed because no rewrite,
-     * index file or alternative spelling could lead the request to a restricted path.
+     * Creates the check for a request, or returns null without allocating if none is needed. A check is needed when the
+     * request might reach a restricted path indirectly: through a rewrite, an index file or another spelling of the
+     * path.
      */
     static @Nullable DestinationCheck of(
             Route route,
@@ -179,7 +175,7 @@ final class DestinationCheck {
                 target == null ? null : target.host());
     }
 
-    /** Returns the next filter that the request must pass, or null if it may be forwarded. */
+    /** Returns the next filter to run, or null if the request has passed them all. */
     @Nullable
     RequestFilter next() {
         return passed < filters.size() ? filters.get(passed++) : null;
@@ -194,10 +190,7 @@ final class DestinationCheck {
         protection.stream().filter(filter -> !filters.contains(filter)).forEach(filters::add);
     }
 
-    /**
-     * Returns the additional filters that the request must pass before the path {@code destination} may be served.
-     * Filters that have already run on the request's route are left out.
-     */
+    /** Returns the filters that protect the destination path, except those that the request has already passed. */
     private List<RequestFilter> protectionOf(RequestPath destination, ParsedRequest request) {
         List<RequestFilter> found = new ArrayList<>();
         FilterChain own = upstreamOf(route).filters();
@@ -220,9 +213,9 @@ final class DestinationCheck {
         Set<FilterChain> protecting = new LinkedHashSet<>(siblings);
         for (RequestPath.Alias alias : destination.aliases(reach)) {
             List<FilterChain> ofAlias = siblings(head, alias.path());
-            // Apply the alias's filters too: a login for /admin must also cover /index.php/admin. Skip filters that
-            // cover the whole enclosing directory, such as a site-wide login. The operator may have given
-            // /index.php/public its own route precisely to exempt it from those.
+            // A path can be an alias for another path. For example, /index.php/admin must get the filters of /admin.
+            // However, it does not get the filters of "/", such as a site-wide login. That lets the operator exempt a
+            // path like /index.php/public by giving it a separate route.
             if (!ofAlias.isEmpty()) {
                 ofAlias.removeAll(siblings(head, alias.directory()));
                 protecting.addAll(ofAlias);
@@ -233,12 +226,10 @@ final class DestinationCheck {
     }
 
     /**
-     * Finds other applications that forward to the same server program and restrict access to {@code path}, and returns
-     * their filters.
+     * Returns the access filters that other applications on the same server apply to a path.
      *
-     * <p>{@code path} is the path after rewriting, but routes match the path before rewriting. For example, {@code
-     * /admin} may be routed as {@code /shop/admin}. The lookup is therefore repeated with each {@linkplain
-     * #sitePrefixes prefix that may have been removed}.
+     * <p>The argument is a rewritten path, such as {@code /admin}. Routes use public paths, such as {@code
+     * /shop/admin}. So the lookup tries each prefix that a rewrite may have stripped.
      */
     private List<FilterChain> siblings(RequestHead head, String path) {
         List<FilterChain> siblings = new ArrayList<>(0);
@@ -258,8 +249,8 @@ final class DestinationCheck {
 
     /**
      * Returns the prefixes that a rewrite may have stripped from the requested path. For {@code /shop/cart/item}, these
-     * are the empty string, {@code /shop} and {@code /shop/cart}. Prefixes longer than any that this host rewrites are
-     * left out.
+     * are the empty string, {@code /shop} and {@code /shop/cart}. A prefix is omitted if it is too long to match any of
+     * the host's rewrites.
      */
     private List<String> sitePrefixes(RequestHead head) {
         int longest = routes.rewriteReach(head);
@@ -274,14 +265,13 @@ final class DestinationCheck {
     }
 
     /**
-     * Returns whether the route {@code other} belongs to a different application that forwards to the same server
-     * program as this request.
+     * Returns whether a route leads to a different application on the same server as the request's application.
      *
-     * <p>This is normally decided by comparing endpoints. If either application has none, the program is assumed to be
-     * the same if {@code ofSite} belongs to the request's application.
+     * <p>Normally this is decided by comparing endpoints. If either application has no endpoints, we guess from the
+     * paths. For example, {@code /shop/admin} is assumed to be on the same server as {@code /shop/}.
      *
-     * @param ofSite the route for the root of the site that contains {@code other}, such as {@code /shop/} for {@code
-     *     /shop/admin}
+     * @param other the route to test, such as {@code /shop/admin}
+     * @param ofSite the route of the enclosing site, such as {@code /shop/}
      */
     private boolean isSibling(Route other, @Nullable Route ofSite) {
         if (isOwn(other)) {
@@ -308,10 +298,10 @@ final class DestinationCheck {
     }
 
     /**
-     * Returns whether the request might have to pass additional filters if an index or fallback file were served for
-     * {@code path}.
+     * Returns whether serving an index or fallback file might require additional access checks.
      *
-     * @param name the name of that file; see {@link LocalContent#substitutes}
+     * @param name the file name; see {@link LocalContent#substitutes}
+     * @param path the request path
      */
     private boolean mayBeProtected(String name, RequestPath path, ParsedRequest request) {
         String file = RequestPath.bytesOf(name);
@@ -322,9 +312,8 @@ final class DestinationCheck {
             }
             if (path.text().length() > MAX_PREDICTED_DIRECTORY_BYTES
                     || path.anyReading(directory.length(), reading -> !reading.equals(directory))) {
-                // Checking a long or ambiguous path once per index file is expensive, which an attacker could exploit.
-                // Assume instead that the file is protected. The proxy then asks the endpoint which file it would
-                // serve.
+                // A long or ambiguous path is expensive to check, which an attacker could exploit. Play safe and return
+                // true. The proxy will then ask the endpoint which file it would serve.
                 return true;
             }
             file = directory + file;
@@ -333,12 +322,11 @@ final class DestinationCheck {
     }
 
     /**
-     * Asks the endpoint which paths it would actually serve for a request, so that access to those paths can be
-     * checked. The proxy has to ask because it cannot see a file server's disk or a child load balancer's rewrites. If
-     * the application has no endpoint, the query waits for one.
+     * Asks the endpoint which paths it would actually serve, and checks access to those paths. Only the endpoint knows
+     * its own files and rewrites. If there is no endpoint yet, the query waits.
      *
-     * <p>The real request then lists the checked paths in a header, and the endpoint may not substitute any other path.
-     * This keeps the check valid even if the files change in between or another endpoint gets the request.
+     * <p>When the real request is forwarded, a header restricts the endpoint to the checked paths. This keeps the check
+     * valid even if the files change or a different endpoint gets the request.
      */
     private final class FileQuestion implements RequestFilter {
         @Override
@@ -351,8 +339,8 @@ final class DestinationCheck {
             ParsedRequest request = ParsedRequest.of(filtered);
             RequestHead head = request.head();
             Upstream upstream = route.upstream();
-            // If the application has no endpoint yet, wait until there is one to ask. A bodyless request from a parent
-            // load balancer need not wait, because the parent can resend it to another child.
+            // If the application has no endpoint yet, wait for one. The exception is a request that a parent load
+            // balancer can retry elsewhere, which is possible if the request has no body.
             boolean waits = upstream.endpoints().isEmpty() && (!request.fromParent() || head.hasBody());
             if (request.hasResponder() || (!upstream.mayChangePath() && !waits)) {
                 request.editRequest(NO_SUBSTITUTE);
@@ -372,8 +360,8 @@ final class DestinationCheck {
         }
 
         /**
-         * Returns the headers for the query that asks the endpoint which path it would serve. They mirror the real
-         * request's headers, because a rewrite may depend on them.
+         * Returns the headers to send when asking the endpoint which path it would serve. The client's headers are
+         * included, because a rewrite may depend on them.
          */
         private List<HttpHeader> headers(ParsedRequest request) {
             RequestHead head = request.head();
@@ -393,8 +381,8 @@ final class DestinationCheck {
 
         private @Nullable LocalReply allow(LocalReply answer, ParsedRequest request) {
             if (answer.cause() == ErrorCause.NO_ENDPOINT) {
-                // No endpoint was available to say which path it would serve. Fail the request now, or it would wait
-                // for an endpoint a second time.
+                // Our file query timed out waiting for an endpoint. Fail now, so that the client does not wait a second
+                // time.
                 return request.fromParent() ? DeclineReason.UNTOUCHED.mark(answer) : answer;
             }
             List<String> paths = answer.headers().stream()
@@ -412,8 +400,8 @@ final class DestinationCheck {
                             : HeaderEdit.set(LocalContent.FILE_HEADER, String.join(" ", paths)));
             latest = latestSnapshot.get().upstreams();
             if (route.upstream().endpoints().isEmpty()) {
-                // The application had no endpoints when the request arrived, so it was unknown which other applications
-                // share its server. Look for them again now, because their access filters apply too.
+                // The application had no endpoints when the request arrived, so we could not tell which other
+                // applications share its server. Now we can, so add the access filters of those applications.
                 add(protectionOf(RequestPath.of(forwarded), request));
             }
             paths.forEach(path -> add(protectionOf(RequestPath.of(path), request)));

@@ -31,16 +31,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides where one request goes next: which endpoint to try, whether an idle connection may be used, and whether to wait or give up. Its
- * {@link Exchange} carries out the decisions, and reports what became of each connection.
+ * Finds an endpoint for one request. Decides which endpoint to try next, whether to reuse an idle connection, and when
+ * to wait or give up. The {@link Exchange} makes the connections and reports the results to this class.
  */
 public final class EndpointSearch {
     private static final Logger log = LoggerFactory.getLogger(EndpointSearch.class);
 
     /**
-     * Maximum idle time of a pooled connection that is used for a request that cannot be retried. If the endpoint
-     * closed the connection just as the request was sent, the request would fail. The value is therefore below the
-     * shortest common idle timeout of servers (5 s).
+     * A pooled connection counts as fresh until it has been idle this long. Requests that cannot be retried use only
+     * fresh connections. An older connection might be closed just as the request is sent, because some servers time out
+     * after 5 seconds.
      */
     private static final long FRESH_NANOS = 2_000_000_000L;
 
@@ -116,9 +116,13 @@ public final class EndpointSearch {
     }
 
     /**
-     * Decides whether to ask the endpoint to close the connection after this request. This is necessary if the
-     * connection has a PROXY header, if the endpoint might mistake the body for another request, or if the
-     * application's settings require it.
+     * Decides whether to ask the endpoint to close the connection after this request. The possible reasons are:
+     *
+     * <ul>
+     * <li>The connection starts with a PROXY header.
+     * <li>The endpoint might mistake the body for another request.
+     * <li>The application's settings forbid reuse.
+     * </ul>
      *
      * @param bound whether the endpoint connection is reserved for this client
      */
@@ -149,9 +153,10 @@ public final class EndpointSearch {
     }
 
     /**
-     * Returns a key that identifies the client, for comparison with {@code equals}. Unrelated clients can share an IP
-     * address, so the key normally represents the client's connection. Behind a trusted proxy, one connection carries
-     * many clients, so the key is the forwarded address.
+     * Returns a key that identifies the client. Compare keys with {@code equals}.
+     *
+     * <p>Normally the key stands for the client's connection, because unrelated clients can share an IP address. A
+     * trusted proxy carries many clients on one connection, so its clients are identified by their forwarded addresses.
      */
     public Object sender() {
         // client().address() works as a key for the connection. Each connection has its own byte array, and arrays are
@@ -178,9 +183,10 @@ public final class EndpointSearch {
     }
 
     /**
-     * Takes an endpoint connection from {@code bound} and starts an attempt on it. Returns null if there is no usable
-     * connection to this application. The client may have logged in on such a connection, for example with NTLM, so it
-     * is preferred to any other.
+     * Starts an attempt on an endpoint connection that is reserved for this client. Reserved connections are tried
+     * first, because the client may have logged in on them with a scheme such as NTLM.
+     *
+     * @return the connection, or null if none is usable
      */
     BoundConnections.@Nullable Connection takeBound(@Nullable BoundConnections bound) {
         if (bound == null) {
@@ -211,8 +217,9 @@ public final class EndpointSearch {
     }
 
     /**
-     * Tries to queue a request that has no endpoint left to try. Returns null if it was queued, otherwise the error
-     * reply for the client.
+     * Queues the request, if possible, because no endpoint is available.
+     *
+     * @return null if the request was queued, otherwise the error reply for the client
      */
     @Nullable
     LocalReply waitOrGiveUp(Runnable wakeUp) {
@@ -270,7 +277,10 @@ public final class EndpointSearch {
                 : filters.maintenanceReply(accounting.clientAddress());
     }
 
-    /** Leaves the queue and returns true if the application now has an endpoint for the request. */
+    /**
+     * Returns whether an endpoint is now available for this queued request. If so, the request is removed from the
+     * queue.
+     */
     boolean takeTurn(Upstream latest) {
         boolean found = attempt.recheck(latest);
         if (found) {
@@ -313,9 +323,8 @@ public final class EndpointSearch {
     }
 
     /**
-     * Stops waiting for the other connections that are still being opened for this request. Normally they finish
-     * connecting and serve other requests. With the PROXY protocol they are cancelled, because their header ties them
-     * to this client.
+     * Stops waiting for this request's other connection attempts. They normally finish in the background. With the
+     * PROXY protocol they are cancelled, because no other client could use the connections.
      */
     private void stopOthers() {
         if (!race.isEmpty()) {
@@ -338,7 +347,10 @@ public final class EndpointSearch {
         ports.forget();
     }
 
-    /** Records a failed connection attempt, and the error to send if no other endpoint can be reached. */
+    /**
+     * Records a failed connection attempt. If no other endpoint can be reached, the client receives the error for this
+     * failure.
+     */
     void connectFailed(EndpointState to, Throwable cause) {
         ConnectRace.Entrant failed = race.end(to);
         if (failed != null) {
@@ -358,8 +370,9 @@ public final class EndpointSearch {
     }
 
     /**
-     * Records that the endpoint connection closed before a response arrived. Returns the same endpoint if it should be
-     * retried on a new connection, or null if the next endpoint should be tried.
+     * Records that the endpoint closed the connection without responding.
+     *
+     * @return the same endpoint to retry it on a new connection, or null to move on to another endpoint
      */
     @Nullable
     Endpoint lost(EndpointStream connection) {
@@ -395,9 +408,10 @@ public final class EndpointSearch {
     }
 
     /**
-     * Logs an invalid response, at most once a minute for each application and fault. Only the application's owner can fix it.
+     * Warns that an application sent an invalid response. The same warning is logged at most once a minute per
+     * application.
      *
-     * @param fault what is wrong, as a constant text
+     * @param fault a fixed description of the error
      * @param excerpt the invalid bytes; may be empty
      */
     void logBadResponse(String fault, String excerpt) {

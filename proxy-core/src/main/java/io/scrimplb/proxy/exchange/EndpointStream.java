@@ -44,9 +44,9 @@ public interface EndpointStream {
     void body(ByteBuf part, boolean last);
 
     /**
-     * Ends the body. Not called if the last part already did.
+     * Ends the request body. This call is skipped if {@code body} was called with {@code last} set to true.
      *
-     * @param trailers trailer lines that were not part of the body, each with its CRLF; may be empty
+     * @param trailers the trailer lines still to be sent, each ending in CRLF; may be empty
      */
     void bodyEnd(byte[] trailers);
 
@@ -86,16 +86,17 @@ public interface EndpointStream {
     void setReading(boolean on);
 
     /**
-     * Gives the connection back after a complete response.
+     * Releases the connection after a complete response.
      *
-     * @param reusable whether it may serve another exchange
+     * @param reusable whether the connection may be used for another request
      */
     void release(boolean reusable);
 
     /**
-     * Reserves the connection for the same client after a complete response.
+     * Reserves the endpoint connection for the current client's later requests. Call this after a complete response.
      *
-     * @return null if the protocol does not support this; the connection is then released
+     * @return the reserved connection. If the protocol does not support reserving, the connection is released and the
+     *     result is null
      */
     default BoundConnections.@Nullable Connection bind() {
         release(false);

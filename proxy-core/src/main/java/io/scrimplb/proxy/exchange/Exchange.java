@@ -47,12 +47,12 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One request and its response, from the parsed head to the last byte. Routes the request, forwards it at the speed of the
- * endpoint, checks the deadlines, and ends the exchange. Uses the same snapshot from beginning to end.
+ * The state machine for one request and its response. It routes and forwards the request, and enforces timeouts.
+ * Configuration changes do not affect a running exchange.
  *
- * <p>This is the only state machine of a request. The {@link ClientStream} and the {@link EndpointStream} report their events to it, and any
- * of these calls may end the exchange. It asks the {@link FilterRunner}, the {@link EndpointSearch} and the {@link ExchangeProgress} for
- * decisions. All run on one event loop. An exchange that has ended is reused for another request.
+ * <p>The {@link ClientStream} and {@link EndpointStream} report events to the exchange, and any event may end it.
+ * Decisions are delegated to {@link FilterRunner}, {@link EndpointSearch} and {@link ExchangeProgress}. Everything runs
+ * on one event loop. Finished exchanges are reused for other requests.
  */
 public final class Exchange {
     /**
@@ -91,14 +91,14 @@ public final class Exchange {
     private @Nullable Exchange subrequest;
 
     /**
-     * Whether selecting an endpoint is delayed until the first bytes of the request body arrive. Those bytes determine
-     * whether the endpoint connection can safely be reused afterwards.
+     * Whether the exchange is waiting for the start of the request body before it selects an endpoint. The first bytes
+     * show whether the endpoint connection will be safe to reuse.
      */
     private boolean awaitsBody;
 
     private long awaitsBodySinceNanos;
 
-    /** The connection or stream that serves the request; null before there is one and after the response. */
+    /** The connection or stream to the endpoint. Null until the request is sent, and null again after the response. */
     private @Nullable EndpointStream endpoint;
 
     /**
@@ -255,13 +255,12 @@ public final class Exchange {
     private void forward(Upstream upstream, RequestHead head, ByteBuf in) {
         ClientStream from = client();
         Responder responder = facts.responder;
-        // Apply HTTP/1.1 body framing now only if the endpoint is known to use HTTP/1.1. Otherwise any chunked encoding
-        // is added when the body is sent.
+        // Use HTTP/1.1 body framing if the endpoint is known to speak HTTP/1.1. If not, the framing is chosen later,
+        // when the body is sent.
         request.begin(head, responder == null && upstream.connection().protocol() == EndpointProtocol.HTTP);
         request.limit(facts);
-        // Some requests are only queries that ask an endpoint which path it would serve. Use a copy of the balancer for
-        // these. Otherwise they would use up round-robin turns, and some endpoints could get only queries and no real
-        // requests.
+        // Internal path queries (isQuestion) use a copy of the balancer, so that they do not disturb the round-robin
+        // order.
         Upstream among = facts.isQuestion ? upstream.copy() : upstream;
         search.begin(among, snapshot().connectTimeout(upstream), from.peer(), from.listener(), head.hasBody());
         search.describe(head, proxies());
@@ -318,8 +317,7 @@ public final class Exchange {
     }
 
     /**
-     * Completes a body that is delimited by the end of the client's stream. Does nothing until the request has an
-     * endpoint.
+     * Ends the request body because the client's stream has ended. Does nothing if the request has no endpoint yet.
      *
      * @param trailers the permitted trailer lines, each ending in CRLF; may be empty
      */
@@ -473,7 +471,8 @@ public final class Exchange {
         request.markSent(now());
         to.send(request);
         to.flush();
-        // If awaitsBody is set, this method was reached from forwardBody(), which will send the body itself.
+        // Start forwarding the request body. Skip this when awaitsBody is set, because forwardBody() is then already
+        // running.
         if (!request.done() && !awaitsBody) {
             client().advance();
             to.flush();
@@ -604,7 +603,7 @@ public final class Exchange {
         }
     }
 
-    /** Flushes the stages and sends all buffered data to the client. */
+    /** Flushes any response transformations, such as compression, and sends all buffered data to the client. */
     public void flushResponse() {
         ClientStream to = client();
         ResponsePipeline stages = facts.stages;
@@ -788,9 +787,10 @@ public final class Exchange {
     }
 
     /**
-     * Decides whether to keep waiting for an endpoint that has not responded yet. If its host is unreachable or the
-     * application's retry timeout has expired, the request is retried on another endpoint where possible. Returns true
-     * if the request was retried or failed, and false if it keeps waiting.
+     * Decides whether to give up on an endpoint that has not responded yet. The reasons are an unreachable host or an
+     * expired retry timeout. The request then moves to another endpoint if possible.
+     *
+     * @return true if the request was retried or has failed, false if it keeps waiting
      */
     private boolean leftEndpoint(EndpointStream from) {
         if (progress.responseStarted() || progress.hasInterims() || from.answering()) {
@@ -805,8 +805,8 @@ public final class Exchange {
             tryNextEndpoint();
             return true;
         }
-        // Fail the request only if the unreachable endpoint has also been removed from the configuration. Until then,
-        // its host may recover and respond.
+        // An unreachable host may still recover and respond. Give up only if its endpoint has also been removed from
+        // the configuration.
         if (gone && from.endpoint().retired()) {
             fail(LocalReply.UPSTREAM_TIMEOUT);
             return true;
@@ -815,8 +815,8 @@ public final class Exchange {
     }
 
     /**
-     * Ends the exchange if its client is banned. This applies only to clients behind a trusted proxy, whose connection
-     * cannot simply be closed because other clients share it.
+     * Fails the request if it comes from a banned client behind a trusted proxy. The proxy's connection also carries
+     * other clients, so it cannot simply be closed.
      */
     public void endForwarded(Predicate<InetAddress> banned) {
         if (accounting.isForwardedFor(banned)) {
@@ -859,10 +859,7 @@ public final class Exchange {
                 + (waiting == null ? 0 : waiting.heapBytes());
     }
 
-    /**
-     * Updates the memory budget to match {@link #heapBytes}. Once the exchange has ended, the entire charge is
-     * released.
-     */
+    /** Reports this exchange's current {@link #heapBytes} to the memory budget. A finished exchange reports 0. */
     void charge() {
         long bytes = client == null ? 0 : heapBytes();
         resources.loop().memory().charge(bytes - chargedBytes);
@@ -1025,8 +1022,8 @@ public final class Exchange {
         }
 
         /**
-         * Opens a connection and reports to the exchange: {@link Exchange#connected} or {@link
-         * Exchange#connectFailed}. Only an immediate failure is reported before this method returns.
+         * Opens a connection, and then calls {@link Exchange#connected} or {@link Exchange#connectFailed}. The call is
+         * asynchronous unless the attempt fails immediately.
          */
         PendingConnection connect(Upstream upstream, Endpoint endpoint, Exchange exchange, Duration timeout);
     }
@@ -1039,7 +1036,7 @@ public final class Exchange {
         /** An exchange that has grown beyond this size is not pooled. */
         private static final int MAX_SPARE_BYTES = 6 * 1024;
 
-        /** Limits pooled exchanges to an eighth of the loop's share of the heap. */
+        /** The pool may use at most an eighth of this event loop's heap budget. */
         private static final int SPARE_PART = 8;
 
         private final ExchangeResources resources;
@@ -1065,7 +1062,10 @@ public final class Exchange {
             connectors.put(protocol, by);
         }
 
-        /** Sets how to open the stream for a request that a {@link Responder} answers. Call before the first exchange. */
+        /**
+         * Sets the factory for streams that lead to a {@link Responder} instead of an endpoint. Call before the first
+         * exchange.
+         */
         public void setResponders(Function<Exchange, EndpointStream> open) {
             responders = open;
         }

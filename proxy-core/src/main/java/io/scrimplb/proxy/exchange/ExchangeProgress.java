@@ -9,8 +9,8 @@ import org.jspecify.annotations.Nullable;
 /** Tracks the progress of an exchange and detects timeouts. Times are {@link System#nanoTime()} values. */
 final class ExchangeProgress {
     /**
-     * Maximum number of interim (1xx) responses per request, checked periodically. An application can report progress
-     * for hours, but cannot keep a request open forever.
+     * The maximum number of interim (1xx) responses per request, checked periodically. The limit is high enough for
+     * hours of progress reports, but stops an application from keeping a request open forever.
      */
     private static final int MAX_INTERIMS = 10_000;
 
@@ -56,10 +56,10 @@ final class ExchangeProgress {
     }
 
     /**
-     * Checks the deadlines of an exchange that has an endpoint. Connecting has its own timeout.
+     * Checks the timeouts that apply once the endpoint is connected.
      *
-     * @param expectsContinue whether the client sends its body only after a 100 response
-     * @return the reply that ends the exchange; null if no deadline has passed
+     * @param expectsContinue whether the client waits for "100 Continue" before sending its body
+     * @return the error reply, or null if no timeout has expired
      */
     @Nullable
     LocalReply overdue(
@@ -72,9 +72,9 @@ final class ExchangeProgress {
         if (!responseStarted && interims > MAX_INTERIMS) {
             return LocalReply.BAD_RESPONSE;
         }
-        // Measure the time since the last progress. Data that the client reads normally counts as progress. Ignore it
-        // during an upload whose response has not started, because that data must belong to other requests on the same
-        // connection.
+        // Measure how long the exchange has been stalled. Data delivered to the client normally counts as progress.
+        // Ignore it while the client is uploading and our response has not begun, because that data belongs to other
+        // requests.
         long still = watch.still(responseStarted || request.done() ? client.pendingMark() : 0, nowNanos);
         boolean clientReads = responseStarted && !client.isWritable();
         if (!clientReads) {
@@ -88,16 +88,16 @@ final class ExchangeProgress {
             return still > deadlines.tunnelIdle() ? LocalReply.UPSTREAM_TIMEOUT : null;
         }
         if (request.done()) {
-            // A slow endpoint may still be reading a request that the proxy has fully received. Measure the timeout
-            // from the end of the request or from the last progress, whichever is later.
+            // The client has sent the whole request, but a slow endpoint may still be reading it. The timeout starts
+            // when the request ends, and restarts whenever the endpoint makes progress.
             return Math.min(still, nowNanos - request.endNanos()) > deadlines.firstByte()
                     ? LocalReply.UPSTREAM_TIMEOUT
                     : null;
         }
         boolean awaitsContinue = expectsContinue && !hasInterims() && !request.moreSent();
         boolean clientSends = !awaitsContinue && endpoint.isWritable();
-        // The minimum transfer rate does not apply to bodies of unknown length sent to HTTP/2 applications, because
-        // gRPC calls can be silent for a long time.
+        // Do not enforce the minimum transfer rate on what may be a gRPC stream, since those can pause for a long time.
+        // The exemption covers any body of unknown length sent to an HTTP/2 application.
         if (isTooSlow(clientSends && !request.unframed(), request.dataBytes(), deadlines, nowNanos)) {
             return LocalReply.CLIENT_TIMEOUT;
         }

@@ -35,7 +35,7 @@ public final class ExchangeRecord {
     private @Nullable ClientStream client;
     private final LoggedRequest request = new LoggedRequest();
     private @Nullable RequestFacts facts;
-    /** The client's address, which is the peer address unless a trusted proxy forwarded another. */
+    /** The client's address. Behind a trusted proxy, this is the forwarded address. */
     private @Nullable InetAddress address;
 
     private boolean forwarded;
@@ -274,9 +274,9 @@ public final class ExchangeRecord {
     }
 
     /**
-     * Counts and logs a request that was refused before it became an exchange.
+     * Counts and logs a request that was refused before an {@code Exchange} was created for it.
      *
-     * @param startNanos when its first byte arrived, as {@link System#nanoTime()}
+     * @param startNanos the {@link System#nanoTime()} at which the request's first byte arrived
      * @param bytesOut size of the reply
      */
     public static void refused(

@@ -12,8 +12,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Buffers, parsers and compressors that all exchanges of one event loop share, so that an idle connection needs none of its own. Only used on
- * that loop.
+ * Buffers, parsers and compressors shared by all exchanges on an event loop. Sharing keeps idle connections small.
+ * Confined to the event loop.
  */
 public final class ExchangeResources {
 

@@ -20,8 +20,8 @@ final class HeldRequest implements SuspendedRequest {
 
     private final Runnable abandoned;
     /**
-     * The request head, or null after the client has disconnected. A filter may keep this object beyond that point, and
-     * the head would then occupy memory that the memory budget no longer tracks.
+     * The request head. Set to null when the client disconnects, so that the memory is freed even if a filter still
+     * refers to this object.
      */
     private @Nullable RequestHead head;
 
@@ -71,8 +71,8 @@ final class HeldRequest implements SuspendedRequest {
     }
 
     /**
-     * Returns whether the request was suspended before its first filter, because the routes had expired or the {@link
-     * RequestPacer} delayed it.
+     * Returns whether the request was suspended before any filter ran. This happens if the routes have expired or the
+     * {@link RequestPacer} delays the request.
      */
     boolean awaitsRoutes() {
         return chain == null;
@@ -91,10 +91,7 @@ final class HeldRequest implements SuspendedRequest {
         return Objects.requireNonNull(head);
     }
 
-    /**
-     * Records the subrequest that this request is waiting for. The subrequest's memory is then counted as part of this
-     * request's.
-     */
+    /** Records that this request is waiting for a subrequest. The subrequest's memory is charged to this request. */
     void awaits(SubrequestStream asking) {
         question = asking;
     }

@@ -34,8 +34,8 @@ final class LoggedRequest {
     private String protocol = "";
 
     /**
-     * @param all true to keep the whole target, the user agent and the referrer; false to keep only the start of the
-     *     path, without the query
+     * @param all whether to record the full path, query, user agent and referrer. If false, the path is truncated and
+     *     the other three are omitted
      */
     void take(RequestHead head, boolean all) {
         protocol = head.protocol();

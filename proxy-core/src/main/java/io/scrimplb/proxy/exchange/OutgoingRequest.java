@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class OutgoingRequest {
     /**
-     * Maximum number of body bytes buffered for a retry. Most requests are smaller, and can be retried if an endpoint
-     * refuses them (RFC 9113, 8.7).
+     * Request bodies up to this size are buffered, so that they can be resent if an endpoint refuses the request (RFC
+     * 9113, 8.7). Most bodies fit.
      */
     private static final int KEPT_BYTES = 16 * 1024;
 
@@ -48,8 +48,8 @@ public final class OutgoingRequest {
         maxBytes = Long.MAX_VALUE;
         kept = true;
         idempotent = head.idempotent();
-        // Buffer the body only if the request could be retried. That requires either an idempotent request or an HTTP/2
-        // endpoint, which can confirm that it has not processed a request.
+        // Buffer the body only if a retry is possible. An idempotent request is safe to retry. Other requests can be
+        // retried only if the endpoint confirms that it did not process them, which requires HTTP/2.
         worthKeeping = !framed || idempotent;
         unframed = !framed && head.unknownLength();
         contentLength = head.lines.contentLength;
@@ -87,9 +87,9 @@ public final class OutgoingRequest {
     }
 
     /**
-     * Returns whether an endpoint could mistake the first bytes of the body for another request. Unless the result is
-     * {@link BodyStart#HARMLESS} when the head is sent, an HTTP/1.1 endpoint must close the connection after
-     * responding.
+     * Classifies the first bytes of the body, to guard against request smuggling. An endpoint could mistake some bodies
+     * for a second request. An HTTP/1.1 connection may be reused only if this method returned {@link
+     * BodyStart#HARMLESS} when the head was sent.
      */
     public BodyStart bodyStart() {
         return bodyStart;
@@ -139,7 +139,7 @@ public final class OutgoingRequest {
         }
     }
 
-    /** Records the time at which the request head, and any body bytes buffered with it, are sent to an endpoint. */
+    /** Records when the first part of the request was sent to the endpoint. */
     void markSent(long nowNanos) {
         endNanos = nowNanos;
     }
@@ -182,7 +182,10 @@ public final class OutgoingRequest {
         }
     }
 
-    /** Returns the head in HTTP/1.1 format, followed at offset {@link #headLength} by the buffered part of the body. */
+    /**
+     * Returns a buffer with the HTTP/1.1 request head and the start of the body. The body begins at offset {@link
+     * #headLength}.
+     */
     public HeadBuffer first() {
         return first;
     }
@@ -197,8 +200,8 @@ public final class OutgoingRequest {
     }
 
     /**
-     * Returns whether the body has an unknown length and is forwarded without framing. An HTTP/1.1 connection must then
-     * chunk-encode it.
+     * Returns whether the body is raw data of unknown length. To send such a body over HTTP/1.1, the connection must
+     * add chunked encoding.
      */
     public boolean unframed() {
         return unframed;
@@ -222,7 +225,7 @@ public final class OutgoingRequest {
         return body.done();
     }
 
-    /** Returns whether the body is delimited by the end of the client's stream, and that stream is still open. */
+    /** Returns whether the body cannot end until the client closes its stream. */
     boolean awaitsEnd() {
         return body.awaitsEnd();
     }
@@ -241,10 +244,7 @@ public final class OutgoingRequest {
         return kept && (untouched || repeatable());
     }
 
-    /**
-     * Returns whether the client has continued the body since the head was forwarded. Body bytes that arrived together
-     * with the head do not count.
-     */
+    /** Returns whether the client has sent more body data since we forwarded the request head. */
     boolean moreSent() {
         return moreSent;
     }

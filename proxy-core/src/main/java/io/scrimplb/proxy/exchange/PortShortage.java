@@ -17,7 +17,7 @@ final class PortShortage {
 
     private final Loop loop;
 
-    /** The endpoint that could not be reached for lack of a local port, and the time of the first failure. */
+    /** The endpoint that we were connecting to when local ports ran out. {@code sinceNanos} records when. */
     private @Nullable Endpoint endpoint;
 
     private long sinceNanos;

@@ -15,8 +15,8 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The properties of a request that are needed until its exchange ends. They are copied from the parsed request head,
- * which the event loop reuses for the next request. Instances are reused.
+ * The properties of a request that are needed until its exchange ends. The next request overwrites the parsed request
+ * head, so these properties are copied here. Instances of this class are reused.
  */
 public final class RequestFacts {
     private final byte[] requestId = new byte[RequestIds.MAX_FOREIGN_LENGTH];
@@ -56,15 +56,15 @@ public final class RequestFacts {
     RewrittenTarget rewritten;
 
     /**
-     * The access check for the path that is actually served, which runs after the route's filters. Null if no check is
-     * needed, or if the request has not passed those filters yet.
+     * The access check for the request's final path, after any rewrites. Null until the route's filters have run, and
+     * also if no check is needed.
      */
     @Nullable
     DestinationCheck destination;
 
     /**
-     * Whether this is an internal query that asks a file server or child load balancer which path it would serve. Such
-     * a query skips the access filters, so it must never reach an application.
+     * Whether this is an internal path query. A path query asks a file server or child load balancer: "which path would
+     * you serve?" It skips the access filters, so it must never reach an application.
      */
     boolean isQuestion;
 
@@ -90,15 +90,14 @@ public final class RequestFacts {
     byte @Nullable [] forwardedClient;
 
     /**
-     * The client address to send as the only entry of {@code X-Forwarded-For}, used within a tree of load balancers. If
-     * null, the header is built in the usual way.
+     * The client address to send as the entire {@code X-Forwarded-For} value. Used within a tree of load balancers. If
+     * null, the header is built as usual.
      */
     byte @Nullable [] treeClient;
 
     /**
-     * Records whether a parent load balancer sent the request, and which client address to pass on. In a tree of load
-     * balancers, the root determines that address, because only the root knows which proxies in front of it are
-     * trusted.
+     * Records whether a parent load balancer sent the request, and which client address to forward. In a tree of load
+     * balancers, the root determines the client address, because only the root knows which external proxies to trust.
      */
     void inTree(boolean sentByParent, Upstream to, InetAddress client, boolean trusted) {
         fromParent = sentByParent;

@@ -18,10 +18,10 @@ final class RequestRouter {
     private LocalReply reply = LocalReply.UNKNOWN_HOST;
 
     /**
-     * Finds the route. If the route or one of its filters depends on the path, this also {@linkplain RequestHead#normalisePath normalises}
-     * the path in the head.
+     * Finds the route for a request. Also normalises the path in {@code head} if routing or a filter depends on the
+     * path.
      *
-     * @return null if there is none; then {@link #reply} says why
+     * @return the route, or null if there is none. In that case, {@link #reply} returns the error to send
      */
     @Nullable
     Route find(RequestHead head, ListenerHandle listener, Snapshot snapshot) {
@@ -51,9 +51,10 @@ final class RequestRouter {
     }
 
     /**
-     * Finds the route for a path that applications may interpret in several ways. Rejects the request and returns null
-     * unless all interpretations lead to the same route. Otherwise {@code /public/..;/admin} could take the route for
-     * {@code /public} and then be served as {@code /admin}.
+     * Finds the route for an ambiguous path. For example, {@code /public/..;/admin} matches the route for {@code
+     * /public}, but some applications would serve it as {@code /admin}.
+     *
+     * <p>If the interpretations lead to different routes, this method rejects the request and returns null.
      */
     private @Nullable Route matchAllReadings(RequestHead head, RouteTable routes) {
         Route found = match(head, head.path().decoded(), routes);
@@ -74,12 +75,8 @@ final class RequestRouter {
     /**
      * Finds the route for one interpretation of the request's path.
      *
-     * <p>ACME challenges are a special case. Whoever answers them can obtain a certificate for the whole host, so a
-     * route for just {@code /.well-known} does not receive them. They go to a route for the challenge path itself, or
-     * else to the route for {@code /}.
-     *
-     * <p>A challenge cannot bypass this rule through the router's fast path, which excludes any path containing {@code
-     * /.}.
+     * <p>An application at {@code /.well-known} must not receive ACME challenges, or it could obtain a certificate for
+     * the whole host. Challenges go to the route for {@code /} instead, unless they have a dedicated route.
      */
     private static @Nullable Route match(RequestHead head, String path, RouteTable routes) {
         Route found = routes.match(head, path);

@@ -107,7 +107,7 @@ public final class ResponderStream implements EndpointStream {
     }
 
     /**
-     * Schedules the responder's read or write callback if it can now make progress. If the request has ended, runs the
+     * Schedules the responder's callbacks if reading or writing has become possible. If the request has ended, runs the
      * responder's cleanup instead.
      */
     private void settle() {
@@ -123,8 +123,7 @@ public final class ResponderStream implements EndpointStream {
         } else if (!scheduled
                 && ((reader != null && isReadable()) || (writer != null && clientReads) || turnBytes >= TURN_BYTES)) {
             scheduled = true;
-            // Use schedule() so that other connections are not starved. Netty polls the sockets before it runs a
-            // scheduled task.
+            // Netty polls the sockets before running a scheduled task, so schedule() gives other connections a turn.
             resources.loop().executor().schedule(() -> turn(this::runCallbacks), 0, TimeUnit.NANOSECONDS);
         }
     }

@@ -52,10 +52,7 @@ final class SubrequestStream implements ClientStream {
     private final Consumer<LocalReply> done;
 
     private final ByteArrayOutputStream body = new ByteArrayOutputStream(0);
-    /**
-     * The request head. The array is released once the head has been handed to the exchange, because a client can make
-     * it large.
-     */
+    /** The request head. It may be large, so this field is cleared as soon as the subrequest starts. */
     private byte[] unsent;
 
     private List<HttpHeader> headers = List.of();
@@ -66,8 +63,10 @@ final class SubrequestStream implements ClientStream {
     private boolean over;
 
     /**
-     * @param askedMethod null for a plain GET subrequest. To ask an endpoint {@linkplain RequestFacts#isQuestion which
-     *     path it would serve} for a request, pass the method of that request
+     * Creates a stream for a plain GET or for a {@linkplain RequestFacts#isQuestion path query}. A path query asks
+     * which path an endpoint would serve.
+     *
+     * @param askedMethod null for a plain GET. For a path query, the client's HTTP method
      * @param client the client address reported to the upstream
      * @param done called exactly once with the result
      */
@@ -84,9 +83,8 @@ final class SubrequestStream implements ClientStream {
         this.maxBodyBytes = request.maxBodyBytes();
         this.isQuestion = askedMethod != null;
         this.unsent = head(askedMethod == null ? "GET" : askedMethod, request, requestId);
-        // Treat the subrequest as coming from an ordinary listener, even if the original request came from a parent
-        // load balancer. Otherwise the subrequest would be restricted to the version that the parent chose, and would
-        // rely on the parent for retries.
+        // Use a fresh handle, so that the subrequest never appears to come from a parent load balancer. Otherwise it
+        // would be pinned to one application version and would not be retried.
         this.listener = new ListenerHandle(
                 from.listener().name(), from.listener().port(), from.listener().counters());
         ClientPeer sender = from.peer();
@@ -114,7 +112,10 @@ final class SubrequestStream implements ClientStream {
         return upstream;
     }
 
-    /** Starts the timeout and returns the head to send. If the head is invalid, ends the subrequest with an error and returns null. */
+    /**
+     * Starts the subrequest's timer and returns its request head. If the head is invalid, the subrequest fails and this
+     * method returns null.
+     */
     @Nullable
     RequestHead begin(long nowNanos) {
         deadlineNanos = nowNanos + timeout.toNanos();
@@ -184,8 +185,8 @@ final class SubrequestStream implements ClientStream {
     }
 
     /**
-     * Converts the collected response into the subrequest's result. If the response is an error page from a Scrimp LB
-     * on the way, the result is a proxy error, so that the filter does not mistake it for the upstream's answer.
+     * Builds the subrequest's result. If the response is an error page from another Scrimp LB, the result is a proxy
+     * error, since the upstream never answered.
      */
     private LocalReply response() {
         Optional<String> error = HttpHeader.first(headers, "X-Scrimp-Error").filter(any -> status >= 500);

@@ -8,9 +8,8 @@ import io.scrimplb.proxy.upstream.Attempt;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whether a child load balancer retries a request itself or hands it back to its parent. The lowest level of
- * the tree that can retry does so. This class implements both sides, because a load balancer can be both a child and a
- * parent.
+ * Decides which load balancer in a tree retries a failed request. A child retries if it can, and otherwise hands the
+ * request back to its parent. This class handles both the child role and the parent role.
  *
  * <p>Instances are reused and are confined to one event loop.
  */
@@ -38,13 +37,11 @@ final class TreeRetryPolicy {
     }
 
     /**
-     * Returns whether a request with no available endpoint should be handed back to the parent load balancer, which can
-     * try another child.
+     * Decides what to do when no endpoint is available. Returns true to hand the request back to the parent load
+     * balancer, which can try another child.
      *
-     * <p>Returns false if the endpoints are only full, paused or asleep, so that the request is queued here.
-     *
-     * <p>Also returns false if an endpoint received the request but did not respond. The parent would not know that the
-     * request may already have been processed.
+     * <p>The request is not handed back if the endpoints are merely full, paused or asleep. Nor is it handed back if an
+     * endpoint may already have processed it.
      */
     boolean waitsAtParent() {
         return parentCanResend
@@ -55,11 +52,11 @@ final class TreeRetryPolicy {
     }
 
     /**
-     * Returns the error reply for a failed request. A reply to a parent load balancer gets a header that allows the
-     * parent to try another child.
+     * Returns the error reply for a failed request. If the request came from a parent load balancer, the reply normally
+     * invites the parent to retry elsewhere.
      *
-     * <p>Retries must not multiply across the levels of a tree. The header is therefore omitted if the request reached
-     * an endpoint and has already been retried here.
+     * <p>There is no invitation if the request has reached an endpoint and we have already retried it. This keeps
+     * retries from multiplying at each level of the tree.
      */
     LocalReply reply(LocalReply failure) {
         if (!fromParent) {
@@ -72,18 +69,19 @@ final class TreeRetryPolicy {
     }
 
     /**
-     * Checks whether a response means that a child load balancer could not serve the request and is handing it back.
+     * Checks whether a child load balancer has declined the request. Call this after all filters have added their
+     * header edits.
      *
-     * @param edits the response header edits, to which all filters have already contributed
-     * @return the child's reason if the request should be retried on another endpoint, otherwise null
+     * @param edits the edits to the response headers
+     * @return the reason for declining if the request should be retried on another endpoint, otherwise null
      */
     @Nullable
     DeclineReason read(ResponseHead head, HeaderEdits edits) {
         Endpoint endpoint = attempt.endpoint();
         DeclineReason reason = endpoint != null && endpoint.isChild() ? DeclineReason.of(head) : null;
         if (reason != null || fromParent) {
-            // Remove the header that tells a parent load balancer to retry the request, so that neither an application
-            // nor its filters can forge it.
+            // This header tells a parent load balancer to retry the request. Remove it so that applications and filters
+            // cannot forge it.
             edits.put(DeclineReason.REMOVAL);
         }
         return reason != null && request.mayResend(reason != DeclineReason.UNANSWERED) ? reason : null;

@@ -10,8 +10,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Continues an exchange after a 101 response, when bytes pass unchanged between client and endpoint. It counts the
- * bytes, and writes the access log entry when the connection ends.
+ * Tracks a connection after a protocol upgrade (status 101). Counts the relayed bytes, and writes the access log entry
+ * when the connection ends.
  */
 final class UpgradedExchange implements ByteRelay.Events {
     private final ClientStream client;
@@ -26,10 +26,10 @@ final class UpgradedExchange implements ByteRelay.Events {
     }
 
     /**
-     * Checks a 101 response.
+     * Validates a "101 Switching Protocols" response.
      *
-     * @param requestSent whether the endpoint has the whole request
-     * @return null if the protocols may be switched, else the fault as a constant text
+     * @param requestSent whether the whole request has been sent to the endpoint
+     * @return a fixed error message, or null if the upgrade may proceed
      */
     static @Nullable String fault(ResponseHead head, RequestFacts facts, boolean requestSent) {
         if (facts.isQuestion || !facts.askedFor(head)) {

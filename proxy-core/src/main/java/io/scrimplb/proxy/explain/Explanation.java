@@ -112,9 +112,9 @@ public record Explanation(
     }
 
     /**
-     * A reason why an endpoint gets fewer requests than usual, or none.
+     * A reason why requests avoid an endpoint.
      *
-     * @param fact a short name for the reason, such as {@code draining}
+     * @param fact a short name for the reason, such as "draining"
      */
     public record Objection(String fact, String reason, Optional<Instant> since) {}
 

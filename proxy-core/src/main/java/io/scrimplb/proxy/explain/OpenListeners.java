@@ -45,8 +45,8 @@ final class OpenListeners {
     }
 
     /**
-     * Returns the listener that would accept the connection, or null if there is none. If several listeners use the
-     * port, this is the listener bound to the address in the URL, or else the first.
+     * Returns the listener that would accept the request, or null if there is none. If several listeners use the port,
+     * prefers one that is bound to the URL's address, and otherwise takes the first.
      */
     @Nullable
     Open at(HypotheticalRequest request) {

@@ -31,24 +31,20 @@ import java.util.OptionalInt;
 import java.util.Set;
 
 /**
- * Estimates how likely each endpoint of an application is to get a hypothetical request. It lets a copy of the real
- * balancer choose many times, and counts the results. It may be used on any thread, but is not thread-safe.
+ * Estimates each endpoint's chance of receiving a given request, by running a copy of the balancer many times. Not
+ * thread-safe, but need not run on an event loop.
  */
 final class UpstreamPreview {
     private static final String FEWEST = "the endpoint with the fewest requests in flight relative to its weight";
 
-    /**
-     * Number of simulated selections. With this many, the estimated fraction of requests for each endpoint is accurate
-     * to within 1% at 95% confidence.
-     */
+    /** Number of simulated selections. This sample size gives a margin of error of 1% at 95% confidence. */
     private static final int CHOICES = 10_000;
 
     private static final int LEAST_CHOICES = 1_000;
 
     /**
-     * Limits the number of simulated selections multiplied by the number of endpoints. Some policies scan every
-     * endpoint for each selection, so an application with many endpoints gets fewer selections. At this limit, a
-     * preview takes tens of milliseconds.
+     * Limits the cost of a preview to tens of milliseconds. The cost is the number of simulated selections times the
+     * number of endpoints, because each selection may examine every endpoint.
      */
     private static final int MAX_LOOKS = 4_000_000;
 
@@ -229,10 +225,10 @@ final class UpstreamPreview {
     }
 
     /**
-     * Describes in words how {@code policy} would choose an endpoint for {@code request}.
+     * Explains to the user how a balancing policy would choose an endpoint.
      *
      * @param cookie the name of the sticky cookie
-     * @param rating the policy's score for any one endpoint, used only to tell what the policy currently measures
+     * @param rating a sample endpoint score, used only to find out which metric the policy is using
      */
     private static String describePolicy(
             BalancePolicy policy, String cookie, RequestView request, Optional<Rating> rating) {

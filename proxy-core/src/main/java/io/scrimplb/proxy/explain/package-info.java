@@ -1,6 +1,6 @@
 /**
- * Explains how a request would be handled, and why. It consults the same objects as a real request, without modifying
- * them. Start with {@link io.scrimplb.proxy.explain.Explainer}.
+ * Explains how the proxy would handle a request. The explanation is based on the proxy's live state and has no side
+ * effects. The entry point is {@link io.scrimplb.proxy.explain.Explainer}.
  */
 @NullMarked
 package io.scrimplb.proxy.explain;

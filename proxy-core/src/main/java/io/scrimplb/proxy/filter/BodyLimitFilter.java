@@ -4,8 +4,8 @@ import io.scrimplb.proxy.http.LocalReply;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Rejects oversized request bodies with 413. A body with a declared length is rejected immediately, and any other body
- * once it exceeds the limit.
+ * Rejects oversized request bodies with status 413. If the request declares a content length, the length is checked
+ * immediately. Otherwise the bytes are counted as they arrive.
  *
  * @param bytes the limit, from 1 to 2^40
  */

@@ -17,25 +17,24 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Tells a parent load balancer which path prefixes its descendants rewrite.
+ * Reports path rewrites up a tree of load balancers.
  *
- * <p>Suppose that a parent protects {@code /shop/admin}, and its child rewrites {@code /shop} to {@code /}. The
- * application then sees the protected page as {@code /admin}. The parent must also protect every other URL that leads
- * to that page. Each child therefore announces its own rewrites and those of the load balancers below it. The parent
- * treats them like its own rewrites.
+ * <p>A parent that protects a page must know every URL that leads to the page. For example, if a child rewrites {@code
+ * /shop} to {@code /}, then {@code /shop/admin} and {@code /admin} are the same page. So each child announces all
+ * rewrites in its subtree, and the parent includes them in access checks.
  */
 public final class ChildRewrites {
     /**
-     * Maximum number of path prefix rewrites per application that a parent load balancer accepts from its children. If
-     * there are more, the parent no longer knows every URL that leads to a path, so it cannot restrict access by path.
+     * The maximum number of prefix rewrites that a child reports per application. If the list is truncated, the parent
+     * cannot enforce path-based access rules, because an unlisted rewrite might bypass them.
      */
     public static final int MAX_PREFIXES = 30;
 
     private ChildRewrites() {}
 
     /**
-     * Returns the path rewrites that this load balancer reports to its parents for an application. They include its own
-     * rewrites and those of the load balancers below it.
+     * Describes an application's path rewrites to parent load balancers. The result covers this load balancer and all
+     * load balancers below it.
      *
      * @param maxChars the maximum combined length of a rewrite's old and new prefix
      * @return at most {@link #MAX_PREFIXES} prefix replacements; empty if the application never changes a path
@@ -60,9 +59,9 @@ public final class ChildRewrites {
     }
 
     /**
-     * Returns the prefix rewrites that the child load balancers among {@code endpoints} have reported. A path may be
-     * rewritten twice, so they are also combined with the rewrites in {@code filters}. For example, if this proxy maps
-     * {@code /a} to {@code /b} and a child maps {@code /b} to {@code /c}, the result includes {@code /a} to {@code /c}.
+     * Returns the prefix rewrites of the child load balancers, plus their combinations with this proxy's rewrites. For
+     * example, suppose that this proxy maps {@code /a} to {@code /b}, and a child maps {@code /b} to {@code /c}. The
+     * result then maps both {@code /a} and {@code /b} to {@code /c}.
      */
     static Rewrites below(List<FilterSpec> filters, List<EndpointSpec> endpoints) {
         List<Replacement> all = new ArrayList<>();
@@ -94,8 +93,8 @@ public final class ChildRewrites {
     }
 
     /**
-     * Returns the single prefix rewrite that has the same effect as applying {@code first} and then {@code next}. The
-     * stream is empty if {@code next} matches no path that {@code first} produces.
+     * Composes two prefix rewrites into one. Returns an empty stream if the second rewrite can never match the output
+     * of the first.
      */
     private static Stream<Replacement> combine(Replacement first, Replacement next) {
         String produced = RequestPath.bare(first.to());

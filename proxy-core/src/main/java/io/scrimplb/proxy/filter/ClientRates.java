@@ -12,27 +12,25 @@ import java.util.Map;
 import java.util.SplittableRandom;
 
 /**
- * Holds the token buckets for all rate limits of a proxy. All methods except {@link #newLimit} and {@link #use} may be
- * called from any thread.
+ * Holds the token buckets for all rate limits of a proxy. Thread-safe, except for {@link #newLimit} and {@link #use}.
  *
- * <p>Each tenant has its own table of buckets, so that it cannot evict other tenants' clients. While in use, the main
- * table takes 1 MiB and a tenant's table 128 KiB.
+ * <p>Each tenant has a separate table of buckets, so tenants cannot evict each other's clients. The main table takes 1
+ * MiB, and each tenant's table 128 KiB.
  *
- * <p>Load balancers enforce a limit together. Each refills its bucket at the full rate, and deducts both its own
- * requests and those that its peers {@linkplain #report report}. If too many requests are admitted before a report
- * arrives, the bucket goes negative and the client has to wait longer.
+ * <p>Limits are cluster-wide. Load balancers {@linkplain #report report} their request counts to each other, and deduct
+ * the reported requests from their own buckets. A late report can make a bucket negative, which makes the client wait
+ * longer.
  *
- * <p>This is the global token bucket of Raghavan et al. ('Cloud Control with Distributed Rate Limiting', 2007, section
- * 3.1). Unlike the paper, it reports counts instead of estimated rates and allows negative buckets, so it also works at
- * low rates.
+ * <p>Based on the global token bucket of Raghavan et al., "Cloud Control with Distributed Rate Limiting" (2007),
+ * section 3.1.
  */
 public final class ClientRates {
     /** Time between two calls of {@link #report}. */
     public static final Duration REPORT_PERIOD = Duration.ofMillis(100);
 
     /**
-     * Maximum number of clients in one usage report to the other load balancers. The rate limits of tenants may fill at
-     * most half of a report, so that they cannot crowd out the other limits.
+     * Maximum number of clients in one usage report. Tenants' clients may fill only half of a report, which leaves room
+     * for the operator's clients.
      */
     public static final int MAX_REPORTED = 1024;
 
@@ -41,17 +39,14 @@ public final class ClientRates {
 
     private static final int CLIENTS_OF_TENANT = 8_192;
 
-    /**
-     * Determines how many clients can have requests that are not yet reported to the other load balancers. The maximum
-     * is the number of token buckets divided by this value.
-     */
+    /** The buffer for unreported usage has 1/16 as many entries as the token bucket table. */
     private static final int UNREPORTED_PART = 16;
 
     /**
-     * The number of a client's requests that a load balancer has admitted.
+     * How many requests a load balancer has accepted from one client.
      *
-     * @param limit a hash of the application and its rate limit
-     * @param client a keyed hash of the client's address or header
+     * @param limit a hash that identifies the application and its rate limit
+     * @param client a keyed hash that identifies the client
      */
     public record Usage(long limit, long client, int requests) {}
 
@@ -122,7 +117,7 @@ public final class ClientRates {
         return table;
     }
 
-    /** Sets the rate limits of the current configuration, whose usage is exchanged with the other load balancers. */
+    /** Sets the active rate limits. Usage of these limits is shared with the other load balancers. */
     public void use(List<RateLimit> limits) {
         boolean had = hasLimits();
         Map<Long, RateLimit> byId = new HashMap<>();

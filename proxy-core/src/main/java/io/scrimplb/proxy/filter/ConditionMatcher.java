@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
 /** A compiled {@link Condition}. Immutable. */
 final class ConditionMatcher {
     /**
-     * The file extension of scripts. For a path such as {@code /a.php/b.css}, the server runs {@code a.php} and passes
-     * it the rest as an argument.
+     * The file extension of scripts. A script name can appear in the middle of a path: {@code /a.php/b.css} runs {@code
+     * a.php}.
      */
     private static final String SCRIPT = ".php";
 
@@ -41,8 +41,9 @@ final class ConditionMatcher {
     /** How strictly a request is compared with the condition. */
     enum Reading {
         /**
-         * Also matches spellings that some applications treat as equivalent. Used for the {@code when} condition of a
-         * protective filter, so that a client cannot avoid a login for {@code /admin} by requesting {@code /ADMIN}.
+         * Matches loosely, because some applications treat different spellings as the same path. For example, a login
+         * required for {@code /admin} also applies to {@code /ADMIN}. Used for the {@code when} condition of filters
+         * that protect an application.
          */
         BROAD,
         /**
@@ -88,10 +89,10 @@ final class ConditionMatcher {
     }
 
     /**
-     * Validates a configured path, and converts it to one character per byte for comparison with
-     * {@link RequestPath#decoded}.
+     * Validates a configured path and converts it for comparison with {@link RequestPath#decoded}. In the result, each
+     * character represents one UTF-8 byte.
      *
-     * @throws IllegalArgumentException if it is not a valid path prefix
+     * @throws IllegalArgumentException if the path is not a valid prefix
      */
     static String checkedPath(String configured) {
         String fault = PathPrefix.fault(configured);
@@ -102,11 +103,12 @@ final class ConditionMatcher {
     }
 
     /**
-     * Returns a copy of this condition in which {@code change} has been applied to each path prefix and exact path.
+     * Returns a copy of this condition in which each path prefix and exact path has been transformed.
+     *
+     * <p>Returns null if the condition has no paths. Also returns null if the transformation empties either list,
+     * because an empty list would match every request.
      *
      * @param change returns the new path, or null to drop the path
-     * @return the copy, or null if the condition has no paths. Also null if the list of prefixes or of exact paths
-     *     became empty, because an empty list would match every request
      */
     @Nullable
     ConditionMatcher withPaths(Function<String, @Nullable String> change) {
@@ -133,10 +135,10 @@ final class ConditionMatcher {
     }
 
     /**
-     * Compares a request with all parts of the condition except its prefixes and exact paths.
+     * Tests a request against this condition, ignoring the {@code paths} and {@code exact-paths} settings.
      *
-     * @param trusted whether the request's forwarding headers can be believed
-     * @return the configuration key of the first part that does not match, or null if all match
+     * @param trusted whether to trust the request's forwarding headers
+     * @return the name of the first setting that does not match, or null if all match
      */
     @Nullable
     String mismatch(RequestHead head, InetAddress client, boolean trusted, RequestPath path) {
@@ -158,8 +160,10 @@ final class ConditionMatcher {
     }
 
     /**
-     * Compares one {@linkplain RequestPath#anyReading interpretation} of a path with the condition's prefixes and exact
-     * paths. Returns the configuration key that does not match, or null if both match.
+     * Checks a path against the condition's {@code paths} and {@code exact-paths} settings.
+     *
+     * @param path one {@linkplain RequestPath#anyReading interpretation} of the request's path
+     * @return the name of the first setting that does not match, or null if both match
      */
     @Nullable
     String mismatch(String path) {
@@ -174,9 +178,8 @@ final class ConditionMatcher {
     }
 
     /**
-     * Returns whether this condition's paths match {@linkplain RequestPath#aliases another name} for the resource at
-     * {@code path}. For example, a condition for {@code /admin} then also covers {@code /index.php/admin}. Always false
-     * unless the matching mode is {@link Reading#BROAD}.
+     * Returns whether the condition matches an {@linkplain RequestPath#aliases alias} of the path. For example, {@code
+     * /index.php/admin} has the alias {@code /admin}. Aliases are considered only in {@link Reading#BROAD} mode.
      */
     boolean fitsAlias(RequestPath path, int reach) {
         if (!lenient || (prefixes.isEmpty() && exactPaths.isEmpty())) {
@@ -210,8 +213,8 @@ final class ConditionMatcher {
     /**
      * Returns whether a path ends in one of the configured suffixes.
      *
-     * <p>Applications disagree on whether a name such as {@code a.css;v=1} ends in {@code .css}. In doubt the filter
-     * should apply, so such a name matches a {@code when} condition but not an {@code unless} condition.
+     * <p>A path can be ambiguous. For example, only some applications treat {@code a.css;v=1} as a CSS file. To be
+     * safe, an ambiguous path matches {@code when} but not {@code unless}, so that the filter runs in both cases.
      */
     boolean fitsSuffix(RequestPath path) {
         if (suffixes.isEmpty()) {
@@ -224,8 +227,9 @@ final class ConditionMatcher {
         if (anyNameHasSuffix(path.fullyDecoded(), colonEndsName)) {
             return true;
         }
-        // Also try the less decoded forms of the path, because percent-decoding can swallow a suffix that begins with a
-        // hexadecimal digit. For example, "a%25db" ends with "db", but its fully decoded form does not.
+        // Also check the path before it is fully decoded. Decoding can destroy a suffix that begins with a hexadecimal
+        // digit, such as "db". For example, "a%25db" decodes to "a%db", and a second pass turns "%db" into a single
+        // byte.
         return path.text().indexOf('%') >= 0
                 && suffixes.stream().anyMatch(suffix -> HexFormat.isHexDigit(suffix.charAt(0)))
                 && path.anyReading(path.text().length(), other -> anyNameHasSuffix(other, colonEndsName));
@@ -243,8 +247,8 @@ final class ConditionMatcher {
     }
 
     /**
-     * Returns whether the name of the requested file may end before the end of {@code path}, which must be fully
-     * decoded. For example, {@code /a.php/b.css} and {@code /a;b.css} may not refer to a CSS file at all.
+     * Returns whether a fully decoded path may have extra text after the file name. For example, {@code /a.php/b.css}
+     * may refer to the file {@code a.php}, and {@code /a;b.css} to the file {@code a}.
      */
     private static boolean mayEndEarlier(String path) {
         byte[] bytes = path.getBytes(ISO_8859_1);
@@ -261,8 +265,8 @@ final class ConditionMatcher {
     }
 
     /**
-     * Returns whether the file that {@code path} refers to has one of the configured suffixes. This is normally the
-     * last segment, but in {@code /a.php/b.css} it is the script {@code a.php}.
+     * Returns whether the name of the requested file has one of the configured suffixes. The file is normally the
+     * path's last segment, but {@code /a.php/b.css} requests the script {@code a.php}.
      */
     private boolean resourceHasSuffix(String path) {
         int script = path.toLowerCase(Locale.ROOT).indexOf(SCRIPT + "/");
@@ -271,8 +275,8 @@ final class ConditionMatcher {
 
     private boolean anyNameHasSuffix(String path, boolean colonEndsName) {
         int start = 0;
-        // The index at which the current file name ends. Trailing blanks do not count, because some applications ignore
-        // them. In lenient mode, trailing dots do not count either.
+        // The end index of the current file name, excluding trailing blanks, which some applications ignore. Lenient
+        // mode also excludes trailing dots.
         int end = 0;
         byte[] bytes = path.getBytes(ISO_8859_1);
         for (int i = 0; i <= bytes.length; i++) {
@@ -317,8 +321,8 @@ final class ConditionMatcher {
     }
 
     /**
-     * Returns whether an application may serve the same resource for {@code path} as for {@code exact}. For example,
-     * many frameworks treat {@code /a/} like {@code /a}, and {@code /a.php/b} runs {@code /a.php}.
+     * Returns whether two paths might refer to the same resource. For example, many frameworks treat {@code /a/} like
+     * {@code /a}. Likewise, a request for {@code /a.php/b} runs the script {@code /a.php}.
      */
     private static boolean leadsTo(String path, String exact) {
         return RequestPath.bare(path).equalsIgnoreCase(RequestPath.bare(exact))

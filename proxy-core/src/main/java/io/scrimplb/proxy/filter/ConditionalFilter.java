@@ -12,12 +12,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies a filter to the requests that match the {@code when} and none of the {@code unless} conditions of its {@link
- * ConditionalSpec}.
+ * Applies a filter only to requests that satisfy a {@link ConditionalSpec}.
  *
- * <p>A request's <em>destination</em> is the path that is actually served, such as a rewritten path or an index file.
- * If the filter protects content, its conditions are also evaluated for the destination. Otherwise a client could reach
- * protected content through a public path.
+ * <p>The path that is finally served, called the <em>destination</em>, can differ from the requested path. Examples are
+ * rewrites and index files. For protective filters, the conditions are tested against both paths. Otherwise a client
+ * could reach protected content through a public path.
  */
 final class ConditionalFilter implements RequestFilter {
     /**
@@ -38,8 +37,8 @@ final class ConditionalFilter implements RequestFilter {
     private final Rule written;
 
     /**
-     * The conditions that are evaluated against the path that is actually served, for example after a rewrite. The
-     * filter applies if any of these rules matches that path.
+     * The rules for the final path of a request, which may differ from the requested path after a rewrite. The filter
+     * applies if any rule matches.
      */
     private final List<Rule> forDestination = new ArrayList<>(1);
 
@@ -48,9 +47,8 @@ final class ConditionalFilter implements RequestFilter {
     /**
      * The result of evaluating the conditions for a request.
      *
-     * @param action the filter to run, or null if the filter is skipped
-     * @param reason an explanation for {@code scrimp explain}. For a skipped filter, this is either the {@code when}
-     *     key that failed to match, or the {@code Integer} index of the {@code unless} condition that matched
+     * @param action the filter to run, or null to skip it
+     * @param reason the data from which {@code toString} builds the text for {@code scrimp explain}
      */
     private record Verdict(@Nullable RequestFilter action, Object reason) {
         @Override
@@ -64,9 +62,9 @@ final class ConditionalFilter implements RequestFilter {
     }
 
     /**
-     * A path prefix rewrite of the application to which this filter belongs.
+     * A rule that rewrites a path prefix.
      *
-     * @param ofAllPaths false if the rewrite has a {@code when} condition that limits it to certain paths
+     * @param ofAllPaths false if the rule's "when" condition restricts it to certain paths
      */
     record PrefixRewrite(RewriteFilter filter, boolean ofAllPaths) {}
 
@@ -85,17 +83,19 @@ final class ConditionalFilter implements RequestFilter {
         if (protects) {
             forDestination.add(new Rule(written.when, exceptionsAfter(rewrites)));
         }
-        // A restriction on a path must also cover the path to which it is rewritten. Header filters are not extended in
-        // this way: a header may grant a privilege, so it must be set only on the configured paths.
+        // Extend restrictions to the rewritten paths. Header filters are not extended, because a header might grant a
+        // privilege.
         if (spec.filter().protection() != Protection.NONE) {
             rewrites.forEach(rewrite -> addRuleAfter(rewrite.filter()));
         }
     }
 
     /**
-     * Returns the {@code unless} conditions to use for rewritten paths. For example, if a rewrite strips {@code /sync}
-     * from all of an application's paths, an exemption for {@code /sync/api} also exempts {@code /api}. A rewrite that
-     * applies only to some paths does not extend exemptions, because it could map an exempt path to a protected path.
+     * Returns the {@code unless} conditions plus their rewritten forms. For example, if {@code /sync/api} is exempt and
+     * a rewrite strips {@code /sync}, then {@code /api} is exempt too.
+     *
+     * <p>Rewrites that apply only to some paths are ignored, because they could extend an exemption to a protected
+     * path.
      */
     private List<ConditionMatcher> exceptionsAfter(List<PrefixRewrite> rewrites) {
         Stream<ConditionMatcher> moved = rewrites.stream()
@@ -110,10 +110,10 @@ final class ConditionalFilter implements RequestFilter {
     }
 
     /**
-     * Adds a rule that also protects the rewritten form of each protected path. For example, if {@code /a/admin} is
-     * protected and is rewritten to {@code /admin}, every other way to reach {@code /admin} becomes protected too.
+     * Extends this filter's protection to rewritten paths. For example, if the protected path {@code /a/admin} is
+     * rewritten to {@code /admin}, then any request that ends up at {@code /admin} is protected too.
      *
-     * <p>A path that is rewritten to {@code /} is left out, because its rule would cover the whole application.
+     * <p>Protection is never extended to {@code /}, which would cover the whole application.
      */
     private void addRuleAfter(RewriteFilter rewrite) {
         ConditionMatcher when = written.when.withPaths(path -> {
@@ -170,9 +170,11 @@ final class ConditionalFilter implements RequestFilter {
     }
 
     /**
-     * Evaluates the conditions against {@code destination}, the path that will actually be served, for example after a
-     * rewrite. Returns the filter to run, or null if none is needed. Only protective filters, such as logins and
-     * limits, are evaluated in this way; for all others the result is null.
+     * Evaluates the conditions against the request's final path. This applies only to protective filters, such as
+     * logins and limits.
+     *
+     * @param destination the path that will actually be served, for example after a rewrite
+     * @return the filter to run, or null if there is none
      */
     @Nullable
     RequestFilter forDestination(ParsedRequest request, RequestPath destination) {
@@ -197,7 +199,9 @@ final class ConditionalFilter implements RequestFilter {
         return judge(written, head, client, false, head.path()).equals(applies) ? filter : null;
     }
 
-    /** Returns the wrapped filter if it applies to a connection that is not parsed as HTTP, or else null. */
+    /**
+     * Evaluates the conditions for a non-HTTP connection. Returns the wrapped filter if they match, or null otherwise.
+     */
     @Nullable
     RequestFilter forConnection(InetAddress client, String host) {
         return written.when.fitsConnection(client, host)
@@ -206,7 +210,7 @@ final class ConditionalFilter implements RequestFilter {
                 : null;
     }
 
-    /** Returns the wrapped filter if it may apply to some requests for a host, or else null. */
+    /** Returns the wrapped filter, or null if the conditions exclude all requests for the host. */
     @Nullable
     RequestFilter forHost(String host) {
         return written.when.fitsHost(host)
@@ -225,9 +229,8 @@ final class ConditionalFilter implements RequestFilter {
         if (mismatch != null) {
             return new Verdict(null, mismatch);
         }
-        // Check everything except the paths of each "unless" condition first, because that does not depend on how the
-        // path is interpreted. Store null if the condition fails, and otherwise the verdict to use if its paths match
-        // too.
+        // Evaluate the "unless" conditions, leaving their path tests for later. If condition i can still match,
+        // exemptions[i] holds the verdict that it would produce.
         @Nullable Verdict[] exemptions = new Verdict[rule.unless.size()];
         int reach = rule.when.reach(path);
         for (int i = 0; i < exemptions.length; i++) {

@@ -11,17 +11,17 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Replaces the proxy's error pages with an application's custom pages. The application's own responses are unchanged,
- * except for errors from a {@link #FILE_SERVER}.
+ * Applies an application's custom error pages to errors from the proxy and the built-in file server. Responses from the
+ * application itself are unchanged.
  *
- * @param pages the pages, kept as strings so that applications can share them; if several match a status, the narrowest
- *     range wins
+ * @param pages the pages, kept as strings so that applications can share them. If several pages match a status, the
+ *     page with the narrowest status range is used
  */
 public record ErrorPagesFilter(List<Page> pages) implements ResponseFilter {
 
     /**
-     * The {@code Server} header value with which Scrimp LB's file server marks its error responses. The file server has
-     * no error pages, so this filter supplies them.
+     * The {@code Server} header value in error responses from the built-in file server. The file server has no error
+     * pages of its own, so this filter supplies them.
      */
     public static final String FILE_SERVER = "scrimp-files";
 
@@ -80,10 +80,10 @@ public record ErrorPagesFilter(List<Page> pages) implements ResponseFilter {
     }
 
     /**
-     * Returns the reply with the custom error page for its status as the body. The reply is returned unchanged if it
-     * already has a body from a filter, or a maintenance message from the operator.
+     * Adds the matching custom error page to a reply. Leaves the reply unchanged if it already has a body or a custom
+     * maintenance message.
      *
-     * @param prefersJson whether the client prefers JSON, in which case no page is used
+     * @param prefersJson whether the client prefers JSON, in which case no page is added
      */
     public LocalReply page(LocalReply reply, boolean prefersJson) {
         ByteBuffer body = reply.body();

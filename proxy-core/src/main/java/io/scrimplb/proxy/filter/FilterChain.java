@@ -53,40 +53,40 @@ public final class FilterChain {
     static final int MAX_SUFFIXES = 128;
 
     /**
-     * Maximum number of combinations of a restricted path and a rewrite in one route. A filter that restricts a path
-     * must also cover what each rewrite turns that path into, so every combination costs work.
+     * The per-route limit on {@code protectedPaths * rewrites}. Every protected path must also be checked in each of
+     * its rewritten forms, so the work grows with this product.
      */
     static final int MAX_REWRITTEN_PATHS = 4096;
 
     /**
-     * The assumed length in bytes of the longest rewritten prefix if some rewrites are unknown, for example because a
-     * child load balancer did not report them all. It equals the maximum length of a route's path.
+     * If a child load balancer has unreported rewrites, we assume the worst case. A rewrite could then replace a prefix
+     * of up to 1,024 bytes, the maximum length of a route's path.
      */
     private static final int UNKNOWN_REWRITE_REACH = 1024;
 
     /**
-     * A chain with no filters. It is a placeholder for requests that have no filters left to run. A route without
-     * filters uses null instead.
+     * An empty chain, used for requests that have already passed all their filters. Routes without filters have a null
+     * chain instead.
      */
     public static final FilterChain EMPTY = new FilterChain(List.of(), List.of(), List.of(), true);
 
     /**
-     * A placeholder for any {@code respond} filter that blocks a path. Substituting it before two chains are compared
-     * ensures that a changed status or text does not look like a new access restriction.
+     * A canonical {@code respond} filter that denies access. When chains are compared, all such filters are replaced by
+     * this constant. Otherwise, editing an error text would look like a new access restriction.
      */
     private static final FilterSpec CLOSED = new RespondSpec(403, "", RespondSpec.PLAIN_TEXT, "");
 
     private final RequestFilter[] filters;
 
     /**
-     * The filter instances for each spec, without their conditions. The next version of this chain reuses them, so that
-     * an unchanged filter keeps its state.
+     * The compiled filters by spec, without their conditional wrappers. When the chain is rebuilt, unchanged filters
+     * are taken from this map, so that they keep their state.
      */
     private final Map<FilterSpec, List<RequestFilter>> bySpec = new HashMap<>();
 
     /**
-     * The security measures of this chain, used to detect whether a new configuration is stricter. The set contains the
-     * spec of each access filter, and the name of each request header that a filter replaces or removes.
+     * A summary of this chain's protection, used to tell whether one chain is stricter than another. Contains the specs
+     * of access filters, and the names of overwritten or removed request headers.
      */
     private final Set<Object> protection = new HashSet<>();
 
@@ -102,8 +102,8 @@ public final class FilterChain {
     private final List<ConditionalFilter.PrefixRewrite> rewrites;
 
     /**
-     * Whether {@link #rewrites} is complete. It may not be if a child load balancer has reported only some of its
-     * rewrites. Access checks must then assume that any path can be rewritten to any other.
+     * False if some rewrites are unknown, because a child load balancer has not reported them all. Access checks must
+     * then assume that any path can be rewritten to any other.
      */
     private final boolean knowsAllRewrites;
 
@@ -152,11 +152,11 @@ public final class FilterChain {
     }
 
     /**
-     * Creates a route's filters, one per spec. Filters with equal specs do not share state.
+     * Creates a route's filter chain. Each spec gets a separate filter instance, even if two specs are equal.
      *
-     * @param application the application name, by which load balancers match up their rate limits
-     * @param children the application's endpoints that are child load balancers; see {@link ChildRewrites}
-     * @param before the application's previous filters
+     * @param application the application name, which identifies its rate limits across the cluster
+     * @param children the child load balancers among the application's endpoints; see {@link ChildRewrites}
+     * @param before the application's previous chain, if any
      * @param rates holds the state of rate limits
      * @return the chain, or null if there are no filters
      * @throws IllegalArgumentException if a spec is invalid
@@ -202,8 +202,9 @@ public final class FilterChain {
     }
 
     /**
-     * Returns an ID for a filter that is the same on all load balancers, so that they can share a rate limit's counts.
-     * {@code index} distinguishes filters of one application that have equal specs.
+     * Returns a cluster-wide ID for a filter, under which load balancers share rate limit counts.
+     *
+     * @param index distinguishes identical filters within one application
      */
     private static String place(String application, int index, FilterSpec spec) {
         String place = application + " " + index;
@@ -324,8 +325,8 @@ public final class FilterChain {
     }
 
     /**
-     * Returns whether a client may open a connection that is relayed without being parsed as HTTP. Only {@code allow}
-     * and {@code deny} filters work without HTTP, so the connection is rejected if any other filter applies.
+     * Returns whether a client may open a non-HTTP connection. Only {@code allow} and {@code deny} filters can be
+     * evaluated without HTTP. If any other filter applies, the connection is rejected.
      *
      * @param host the TLS server name, or empty if there is none
      */
@@ -368,8 +369,8 @@ public final class FilterChain {
     }
 
     /**
-     * Returns whether this chain has a security measure that {@code others} lacks. A security measure is an access
-     * filter, or the replacement or removal of a request header.
+     * Returns whether this chain has any protection that the other chain lacks. Access filters count as protection, and
+     * so do filters that overwrite or remove a request header.
      *
      * @param others the other chain, or null for no filters
      */
@@ -387,8 +388,9 @@ public final class FilterChain {
     }
 
     /**
-     * Runs only the rewrite filters, to find out which path the application would receive. Returns null unless a
-     * rewrite answers the request itself, for example with a redirect.
+     * Runs only the rewrite filters, to find out which path the application would receive.
+     *
+     * @return the reply if a filter responds directly, for example with a redirect; otherwise null
      */
     public @Nullable LocalReply applyRewrites(ParsedRequest request) {
         for (RequestFilter each : filters) {
@@ -401,7 +403,7 @@ public final class FilterChain {
     }
 
     /**
-     * Returns whether a rewrite may turn the decoded path {@code from} into {@code to} by replacing its prefix. Case is
+     * Returns whether a prefix rewrite could turn the first path into the second. Both paths must be decoded. Case is
      * ignored.
      */
     public boolean mayRewrite(String from, String to) {
@@ -409,7 +411,7 @@ public final class FilterChain {
                 || rewrites.stream().anyMatch(rewrite -> rewrite.filter().mayRewrite(from, to));
     }
 
-    /** The length in bytes of the longest prefix that a rewrite removes from a path or puts in front of it. */
+    /** Returns the length in bytes of the longest path prefix that any rewrite removes or adds. */
     public int rewriteReach() {
         int reach = knowsAllRewrites ? 0 : UNKNOWN_REWRITE_REACH;
         for (int i = 0; i < rewrites.size(); i++) {
@@ -432,9 +434,11 @@ public final class FilterChain {
     }
 
     /**
-     * Finds the protective filters that did not match the requested path but do match {@code destination}, and adds
-     * them to the list {@code to}. The destination is the path that is actually served. For example, a request that is
-     * rewritten to {@code /admin} must still pass the login for {@code /admin}.
+     * Collects the additional protective filters that apply after a path rewrite. For example, a request that is
+     * rewritten to {@code /admin} must pass the login for {@code /admin}.
+     *
+     * @param destination the path that is actually served
+     * @param to receives the filters
      */
     public void addSkippedProtection(ParsedRequest request, RequestPath destination, List<RequestFilter> to) {
         for (ConditionalFilter conditional : pathProtection) {
@@ -446,8 +450,8 @@ public final class FilterChain {
     }
 
     /**
-     * Adds the access filters that apply to the path {@code destination}. Used when a request reaches that path through
-     * another application's route.
+     * Collects the access filters that protect {@code destination}. Used when a request reaches this application's
+     * content through another application's route.
      */
     public void addAccessProtection(ParsedRequest request, RequestPath destination, List<RequestFilter> to) {
         for (RequestFilter each : accessProtection) {
@@ -471,8 +475,8 @@ public final class FilterChain {
     }
 
     /**
-     * Applies the header changes and the host rewrite of the filters to a request that the proxy itself makes. The path
-     * is not rewritten.
+     * Applies the filters to a request generated by the proxy itself. Only header changes and host rewrites take
+     * effect; the path is not rewritten.
      */
     public void editRequest(RequestHead head, InetAddress client, HeaderEdits edits, RewrittenTarget target) {
         for (RequestFilter each : filters) {

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Sets, adds and removes headers. */
 final class HeadersFilter implements RequestFilter {
-    /** Maximum total size of the added headers, which the normal head size limit does not cover. */
+    /** Maximum total size of the added headers. They do not count toward the normal header size limit. */
     private static final int MAX_BYTES = 4 * 1024;
 
     /**

@@ -37,17 +37,16 @@ public final class HttpsRedirectFilter implements RequestFilter {
     }
 
     /**
-     * Redirects to exactly the same host, path and query. The parser has validated the host, so no path can turn this
-     * into a redirect to another host.
+     * Returns a redirect to HTTPS with the same host, path and query. A crafted path cannot send the client to another
+     * host, because the URL starts with the host that the parser has validated.
      */
     LocalReply redirect(RequestHead head) {
         if (head.hostEnd == head.hostStart) {
             return HOST_NEEDED;
         }
         StringBuilder location = new StringBuilder("https://").append(head.text(head.hostStart, head.hostEnd));
-        // Leave the port out of the redirect if ports appear to be remapped, as in a container. For example, a request
-        // that arrives on 8080 with no port in its Host header was sent to port 80. Assume that 443 is likewise mapped
-        // to 8443.
+        // If we listen on 8080 but the Host header has no port, something (such as Docker) is forwarding port 80 to us.
+        // Assume that port 443 is forwarded too, and leave the port out of the redirect.
         boolean mapped =
                 unprivileged && head.text(head.hostEnd, head.authorityEnd).indexOf(':') < 0;
         if (port != HTTPS_PORT && !mapped) {

@@ -10,8 +10,10 @@ public final class MisdirectedFilter implements RequestFilter {
     private final @Nullable Predicate<String> passedThrough;
 
     /**
-     * @param passedThrough tests whether a host uses TLS passthrough; null if no host does. Clients may reuse one
-     *     connection for several hosts (RFC 9113, 9.1.1), but a passthrough host needs a connection of its own
+     * Creates the filter. It refuses HTTPS requests for TLS passthrough hosts. Such requests occur when a client reuses
+     * another host's connection (RFC 9113, 9.1.1).
+     *
+     * @param passedThrough tests whether a host uses TLS passthrough; null if there are no such hosts
      */
     public MisdirectedFilter(@Nullable Predicate<String> passedThrough) {
         this.passedThrough = passedThrough;

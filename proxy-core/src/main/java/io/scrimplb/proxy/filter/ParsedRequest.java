@@ -14,7 +14,10 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Extends the public request API for built-in filters, which read the parser's bytes directly to avoid allocation. */
+/**
+ * A request as seen by built-in filters. In addition to the public API, it exposes the raw request bytes, which can be
+ * read without allocating.
+ */
 public abstract class ParsedRequest implements FilteredRequest {
     private static final String FILE_HEADER = LocalContent.FILE_HEADER.toLowerCase(Locale.ROOT);
 
@@ -52,15 +55,17 @@ public abstract class ParsedRequest implements FilteredRequest {
     }
 
     /**
-     * Returns the {@link LocalContent#FILE_HEADER} sent by a parent load balancer. The parent uses this header to list
-     * the paths for which it has checked access, or to ask which path would be served. Returns null if the header is
-     * absent or the sender is not a parent.
+     * Returns the {@link LocalContent#FILE_HEADER} header, or null if it is absent or the sender is not a parent load
+     * balancer.
+     *
+     * <p>A parent uses this header to list the paths that passed its access checks. It also uses the header to ask
+     * which path a request would resolve to.
      */
     public final @Nullable String checkedByParent() {
         return fromParent() ? head().firstValue(FILE_HEADER) : null;
     }
 
-    /** Whether a responder answers the request instead of an endpoint. */
+    /** Returns whether a {@code Responder} inside the proxy will answer the request, so that no endpoint is needed. */
     public abstract boolean hasResponder();
 
     /** Returns the client's response to the TLS certificate request, or null if no certificate was requested. */
@@ -91,26 +96,27 @@ public abstract class ParsedRequest implements FilteredRequest {
     public abstract HeaderEdits responseEdits();
 
     /**
-     * Returns the object in which filters store a rewritten path or host. The first call creates it and registers it as
-     * a response stage.
+     * Returns the object in which filters store a rewritten path or host. The object is created on first use, and also
+     * takes part in processing the response.
      */
     public abstract RewrittenTarget rewrite();
 
     /**
-     * Sends a subrequest and suspends this request until it completes. The result has an error cause only if the
-     * upstream did not respond. If the client disconnects, the subrequest also completes with an error.
+     * Suspends this request and sends a subrequest. The subrequest fails only if the upstream does not respond or the
+     * client disconnects.
      *
-     * @param then called exactly once on the event loop; returns the filter's continuation, as for {@link
-     *     SuspendedRequest#resume}
+     * @param then receives the reply, exactly once and on the event loop. It returns the filter to continue with; see
+     *     {@link SuspendedRequest#resume}
      */
     public final void ask(Subrequest question, Function<LocalReply, RequestFilter> then) {
         ask(question, null, then);
     }
 
     /**
-     * Sends a subrequest and suspends this request until it completes. If {@code askedMethod} is null, the subrequest
-     * is an ordinary GET. Otherwise it only asks the endpoint which path would be served for a request with that
-     * method.
+     * Sends a subrequest, and suspends this request until the subrequest completes.
+     *
+     * @param askedMethod null for an ordinary GET. Otherwise an HTTP method, and the subrequest only asks which path
+     *     the endpoint would serve for that method
      */
     public void ask(Subrequest question, @Nullable String askedMethod, Function<LocalReply, RequestFilter> then) {
         var unused = suspend(() -> {});

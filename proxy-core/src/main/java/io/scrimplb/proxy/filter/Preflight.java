@@ -12,13 +12,13 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes it safe to forward a CORS preflight (an OPTIONS request) without a login.
+ * Lets a CORS preflight request bypass the login safely.
  *
- * <p>Browsers send preflights without credentials, so they have to be let through. However, anybody can send one, and
- * many applications answer OPTIONS with the same page as GET.
+ * <p>Browsers never send credentials with a preflight, so a login cannot be required. But many applications treat
+ * OPTIONS like GET, so a fake preflight could fetch a protected page.
  *
- * <p>The response is therefore reduced to the status and the few headers that a browser needs (Fetch Standard, 3.2).
- * The application gets no query, body or credentials. It does get the path, because CORS headers may depend on it.
+ * <p>This filter removes the request's query, body and credentials. The path is kept, because CORS rules may depend on
+ * it. The response is reduced to the status and the headers that browsers need (Fetch Standard, 3.2).
  */
 final class Preflight implements RequestFilter {
     static final Preflight FILTER = new Preflight();
@@ -32,8 +32,8 @@ final class Preflight implements RequestFilter {
     private static final Set<String> KEPT_HEADERS = Set.of("vary", "allow", "dav", "ms-author-via", "date");
 
     /**
-     * The request headers to remove from a preflight: {@code Range} and the headers that override the request method.
-     * {@code Range} could produce a 206 response, whose body the proxy is unable to withhold from the client.
+     * Removes the method override headers and the {@code Range} header from a preflight. A range request could get a
+     * 206 response, and the proxy cannot strip the body from a 206.
      */
     private static final List<HeaderEdit> REQUEST_EDITS = Stream.of(
                     "Range", "X-HTTP-Method-Override", "X-HTTP-Method", "X-Method-Override")
@@ -41,18 +41,16 @@ final class Preflight implements RequestFilter {
             .toList();
 
     /**
-     * The credential headers that are removed from a CORS preflight. Preflights skip the proxy's login check, so a
-     * client could otherwise use one to reach its session in the application. A browser's real preflights never have
-     * these headers.
+     * The credential headers to strip from a preflight. A genuine preflight never has them. A fake preflight could use
+     * them to access an application session while bypassing the proxy's login.
      */
     private static final List<String> CREDENTIALS = List.of("cookie", "authorization");
 
     private Preflight() {}
 
     /**
-     * Returns whether an OPTIONS request may skip the login as a CORS preflight. The proxy allows that only if it can
-     * keep content from passing in either direction, so the request must have no body and must not ask for a protocol
-     * upgrade.
+     * Returns whether an OPTIONS request qualifies as a CORS preflight, which needs no login. The request must have no
+     * body and no protocol upgrade. Otherwise an unauthenticated client could exchange data with the application.
      */
     static boolean canRestrict(RequestHead head) {
         return !head.upgrade && !head.lines.chunked && head.lines.contentLength <= 0;

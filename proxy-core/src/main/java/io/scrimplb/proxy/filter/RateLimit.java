@@ -7,8 +7,8 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 
 /**
- * One rate limit of an application, with a token bucket per client. See {@link ClientRates} for how load balancers
- * share it. Thread-safe.
+ * An application's rate limit, with one token bucket per client. {@link ClientRates} explains how the limit is enforced
+ * across load balancers. Thread-safe.
  */
 public final class RateLimit {
     private static final int MAX_REQUESTS = 1_000_000;
@@ -24,15 +24,15 @@ public final class RateLimit {
     private static final long REPORT_NANOS = ClientRates.REPORT_PERIOD.toNanos();
 
     /**
-     * The minimum size of a token bucket that several load balancers share, expressed as the time needed to fill it.
-     * The load balancers report requests to each other in batches. A late batch could empty a smaller bucket even
-     * though the client kept to the limit.
+     * Minimum capacity of a cluster-wide token bucket, measured as the time needed to fill it. Load balancers report
+     * requests to each other in batches. If the bucket were smaller, one late batch could throttle a well-behaved
+     * client.
      */
     private static final long SLACK_NANOS = 3 * REPORT_NANOS;
 
     /**
-     * Upper bound on durations, chosen so that adding two cannot overflow. The largest bucket takes 3.6e18 ns to
-     * refill.
+     * Upper bound on durations, low enough that the sum of two durations fits in a long. The longest refill time of a
+     * token bucket is 3.6e18 ns.
      */
     private static final double MAX_NANOS = 4e18;
 
@@ -77,8 +77,8 @@ public final class RateLimit {
     }
 
     /**
-     * Hashes a header value into a client ID. Addresses are hashed with a different salt, so that nobody can use up
-     * another client's limit by putting that client's address in the header.
+     * Hashes a header value into a client ID. The salt differs from the salt for IP addresses. Otherwise an attacker
+     * could exhaust a victim's limit by sending the victim's address in the header.
      */
     public long client(byte[] value, int start, int end) {
         return hash.of(value, start, end, ~id);
@@ -97,8 +97,8 @@ public final class RateLimit {
         }
         long wait = peek(client, nowNanos);
         if (wait == 0 && sharedBurst > burst) {
-            // Enforce the configured burst with a second, local bucket. The cluster-wide bucket cannot do that, because
-            // it was enlarged to tolerate late usage reports from peers.
+            // The cluster-wide token bucket is deliberately oversized, because peers may report late. Use a separate
+            // local bucket to enforce the configured burst size.
             wait = buckets.take(~client, intervalNanos, burst, nowNanos);
         }
         if (wait == 0) {
@@ -120,9 +120,11 @@ public final class RateLimit {
     }
 
     /**
-     * Deducts requests that another load balancer has admitted from the client's token bucket, which may go negative.
-     * The deficit is capped at the combined burst of all load balancers, so that a backlog of reports after a network
-     * outage does not lock the client out for long.
+     * Charges a client for requests that another load balancer has admitted. The client's token bucket may go into
+     * debt.
+     *
+     * <p>The debt is capped at the combined burst of all load balancers. Otherwise, a backlog of reports after a
+     * network outage could lock the client out for a long time.
      */
     void charge(long client, int requests, long nowNanos) {
         double owed = (rates.others() + 1.0) * ((double) sharedBurst * intervalNanos + SLACK_NANOS);

@@ -5,12 +5,13 @@ import io.scrimplb.proxy.spec.FilterSpec;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Processes requests before they reach an application. All event loops share one instance, so it must be thread-safe.
- * It must not block, take locks or resolve host names; use {@link FilteredRequest#suspend} for slow work. If it throws,
- * the request fails with 500.
+ * Processes requests before they reach an application. If a filter throws, the request fails with 500.
  *
- * <p>A filter also serves as its own spec. A filter built from configuration should be a record, so that equal settings
- * produce equal filters.
+ * <p>Filters are shared by all event loops and must be thread-safe. They must not block, take locks or resolve host
+ * names. Use {@link FilteredRequest#suspend} for slow work.
+ *
+ * <p>A filter can be used directly as a {@code FilterSpec}. Specs are compared with {@code equals}, so a configurable
+ * filter should be a record.
  */
 @FunctionalInterface
 public interface RequestFilter extends FilterSpec {
@@ -23,15 +24,15 @@ public interface RequestFilter extends FilterSpec {
     LocalReply apply(FilteredRequest request);
 
     /**
-     * Called instead of {@link #apply} if an earlier filter has already answered the request. It lets this filter make
-     * its usual response changes, such as adding headers, to that answer. It may only edit the response and add
-     * response stages.
+     * Called instead of {@link #apply} if an earlier filter has already produced the response. An implementation may
+     * edit that response, for example to add headers, and may add response stages. It must do nothing else.
      */
     default void prepareResponse(FilteredRequest request) {}
 
     /**
-     * Simulates {@link #apply} for a hypothetical request. It must have no side effects, so a stateful filter must
-     * override it. May be called from any thread.
+     * Returns what {@link #apply} would return for a hypothetical request, without causing side effects. The default
+     * implementation simply calls {@code apply}, so stateful filters must override this method. May be called from any
+     * thread.
      */
     default @Nullable LocalReply preview(FilteredRequest request) {
         return apply(request);
@@ -55,9 +56,11 @@ public interface RequestFilter extends FilterSpec {
     }
 
     /**
-     * Returns whether this {@linkplain Protection#ACCESS access filter} also checks requests that arrive through
-     * another application's route. That can happen when two applications share a server, and the other one rewrites a
-     * request to a path that this filter guards. Such requests have already passed the other application's filters.
+     * Returns whether this {@linkplain Protection#ACCESS access filter} also applies to requests rewritten by other
+     * applications.
+     *
+     * <p>Suppose that two applications, "shop" and "blog", share a server. This filter protects {@code /admin} for the
+     * shop. If the blog rewrites a request to {@code /admin}, this filter runs after the blog's own filters.
      */
     default boolean appliesToRewrittenRequests() {
         return true;

@@ -6,15 +6,14 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * An immutable request head, which may be passed to other threads.
+ * An immutable copy of a request head. Safe to pass to other threads.
  *
  * @param host the lower-case host without the port; empty if the request has none
- * @param target the path and query as the client sent them; the path is normalised if the route or a filter {@linkplain
- *     RequestFilter#readsPath reads it}
- * @param path the decoded path used for routing, without dot segments or repeated slashes; not validated for use as a
- *     file name
+ * @param target the path and query, still percent-encoded. The path has been normalised if a route or filter
+ *     {@linkplain RequestFilter#readsPath depends on it}
+ * @param path the decoded path, without dot segments or repeated slashes. It is not necessarily safe as a file name
  * @param headers the headers in HTTP/1.1 form, regardless of the client's protocol
- * @param client the peer address, or the client address forwarded by a trusted proxy
+ * @param client the client's address, which a trusted proxy may have supplied
  * @param secure whether the request arrived over TLS
  */
 public record RequestInfo(

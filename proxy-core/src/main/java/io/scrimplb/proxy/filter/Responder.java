@@ -9,9 +9,11 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
 /**
- * Answers requests inside the proxy instead of forwarding them to an endpoint. When listed among an upstream's filters,
- * it receives the requests that pass all other filters. Timeouts, limits, response stages and the access log apply as
- * they do for an endpoint. All event loops share one instance, so it must be thread-safe.
+ * Answers requests inside the proxy, in place of an endpoint. Timeouts, limits, response stages and access logging work
+ * as usual.
+ *
+ * <p>To install a responder, add it to an upstream's filters. It receives the requests that pass all other filters.
+ * Responders are shared by all event loops and must be thread-safe.
  */
 @FunctionalInterface
 public interface Responder extends FilterSpec {
@@ -19,22 +21,26 @@ public interface Responder extends FilterSpec {
     void respond(Call call);
 
     /**
-     * One request and its response. Except for {@link #request} and {@link #execute}, its methods may only be called
-     * from {@link #respond} or from this call's callbacks and tasks, and otherwise throw {@link IllegalStateException}.
+     * One request and its response.
      *
-     * <p>Callbacks and tasks run sequentially on the event loop and must not block. If one throws, the client receives
-     * a 500, or the response is aborted if it has already started. Data sent after the call has closed is discarded.
+     * <p>The methods {@link #request} and {@link #execute} may be used from anywhere. All other methods may be used
+     * only inside {@link #respond}, or inside a callback or task of this object. Any other use throws {@link
+     * IllegalStateException}.
+     *
+     * <p>Callbacks and tasks run sequentially on the event loop and must not block. An exception in a callback or task
+     * results in a 500 response, or aborts a response that has already started. Data sent after the call has closed is
+     * discarded.
      */
     interface Call extends Executor {
-        /** The request as an endpoint would get it: with the edits of filters and the {@code X-Forwarded-*} headers. */
+        /** Returns the request, including the {@code X-Forwarded-*} headers and any changes made by filters. */
         RequestInfo request();
 
         /**
-         * Requests the next part of the request body. The client is subject to backpressure while no read is pending.
-         * The first call sends {@code 100 Continue} if the client expects it.
+         * Requests the next part of the request body. The upload is throttled while no read is pending. The first call
+         * sends {@code 100 Continue} if the client expects it.
          *
-         * @param reader called once with a read-only buffer that is valid until it returns; the buffer is empty at the
-         *     end of the body
+         * @param reader called once with the data. The buffer is read-only and valid only during the callback. An empty
+         *     buffer marks the end of the body
          */
         void read(Consumer<ByteBuffer> reader);
 
@@ -71,15 +77,18 @@ public interface Responder extends FilterSpec {
         void end();
 
         /**
-         * Returns whether more data should be written now. This is false while the client is not keeping up, while the
-         * call must yield to other requests, and after it has closed.
+         * Returns whether to write more data now. False if the client is not keeping up, if other requests need a turn,
+         * or if the call has closed.
          */
         boolean isWritable();
 
         /** Runs a task once, as soon as {@link #isWritable} is true. Replaces any pending task. */
         void whenWritable(Runnable task);
 
-        /** Sets how many bytes of memory the responder keeps for this call, so that they count in the proxy's budget. */
+        /**
+         * Reports how much memory the responder currently holds for this call. The amount is charged to the proxy's
+         * memory budget.
+         */
         void holdMemory(long bytes);
 
         /**

@@ -18,8 +18,8 @@ import java.util.function.Consumer;
 @FunctionalInterface
 public interface ResponseStage {
     /**
-     * Called at most once, before the response head is sent. A stage has no cleanup callback, so acquire resources that
-     * need to be released only in a {@link BodyTransformer}.
+     * Called at most once, before the response head is sent. A stage is never closed, so it must not hold resources
+     * that need cleanup. Keep such resources in a {@link BodyTransformer} instead.
      */
     void onResponse(Response response);
 
@@ -46,30 +46,35 @@ public interface ResponseStage {
         void edit(HeaderEdit edit);
 
         /**
-         * Passes the body through a transformer, after the transformers of earlier stages. This makes the {@code ETag}
-         * weak and removes {@code Accept-Ranges} and digest headers. Trailers are unchanged. HEAD and 304 responses get
-         * the same header changes but have no body.
+         * Adds a transformer for the response body. It runs after the transformers of earlier stages.
+         *
+         * <p>The {@code ETag} is marked as weak, and {@code Accept-Ranges} and any digest headers are removed. These
+         * changes also apply to HEAD and 304 responses, which have no body. Trailers are unchanged.
          *
          * @param transformer the transformer, which is closed even if it is not used
-         * @return false if the response cannot be transformed because it is a 204, 205, 206 or trailers-only gRPC
-         *     response. A filter that must see every body should remove {@code Range} from the request
+         * @return false if the response cannot be transformed. This applies to statuses 204, 205 and 206, and to
+         *     trailers-only gRPC responses. To avoid a 206, remove {@code Range} from the request
          */
         boolean transformBody(BodyTransformer transformer);
     }
 
     /**
-     * Transforms one response body. The input has no chunk framing but is still in its {@code Content-Encoding}, and
-     * arrives only as fast as the client reads. The {@code out} consumer is valid only during a call and does not
-     * retain buffers. The output of one call must fit in the event loop's share of buffer memory.
+     * Transforms one response body. Chunked encoding has already been removed from the input, but any {@code
+     * Content-Encoding} has not. Input arrives only as fast as the client reads.
+     *
+     * <p>Each method passes its output to {@code out}. That consumer is valid only during the call and does not retain
+     * buffers. The output of one call must fit in the event loop's memory budget.
      */
     @FunctionalInterface
     interface BodyTransformer {
-        /** @param data the next bytes, split anywhere; read-only, and valid only during the call */
+        /**
+         * @param data the next piece of the body, which may end at any byte. The buffer is read-only and valid only
+         *     during the call
+         */
         void transform(ByteBuffer data, Consumer<ByteBuffer> out);
 
         /**
-         * Called when no more input is available for now. Write any buffered output that a streaming client should not
-         * have to wait for.
+         * Called when the input pauses. Write buffered output here if holding it back would delay a streaming client.
          */
         default void flush(Consumer<ByteBuffer> out) {}
 
@@ -77,8 +82,8 @@ public interface ResponseStage {
         default void finish(Consumer<ByteBuffer> out) {}
 
         /**
-         * Returns the memory held by this transformer, which is queried after each call. If memory runs out, the
-         * clients that use the most are disconnected.
+         * Returns this transformer's current memory use in bytes. The proxy checks the value after each call to the
+         * transformer. If memory runs out, the proxy disconnects the clients with the highest memory use.
          */
         default long heldBytes() {
             return 0;

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 final class RewriteFilter implements RequestFilter {
     private static final String PREFIX_HEADER = "X-Forwarded-Prefix";
 
-    /** Characters of a path that need no percent-encoding (RFC 3986, 3.3), besides the unreserved ones. */
+    /** The reserved characters that may appear in a path without percent-encoding (RFC 3986, 3.3). */
     private static final String UNENCODED = "/!$&'()*+,=:@";
 
     /** The prefixes to replace, without trailing slashes and sorted with the longest first. */
@@ -62,9 +62,8 @@ final class RewriteFilter implements RequestFilter {
     }
 
     /**
-     * Applies this rewrite to the path {@code decoded}. Returns null if the path starts with none of the configured
-     * prefixes. The result can be empty: if {@code /app} is rewritten to {@code /}, the path {@code /app} yields an
-     * empty string.
+     * Replaces the prefix of a decoded path. Returns null if no configured prefix matches. The result can be an empty
+     * string, for example when the prefix {@code /app} is stripped from the path {@code /app}.
      */
     @Nullable
     String replacePrefix(String decoded) {
@@ -73,9 +72,9 @@ final class RewriteFilter implements RequestFilter {
     }
 
     /**
-     * Returns the path {@code decoded} with its prefix swapped for each configured prefix in turn. For example, with
-     * the prefixes {@code /a} and {@code /b}, the path {@code /a/x} yields {@code /a/x} and {@code /b/x}. The stream is
-     * empty if the path has none of the prefixes.
+     * Returns one variant of a path for each configured prefix. For example, if the prefixes are {@code /a} and {@code
+     * /b}, the variants of {@code /a/x} are {@code /a/x} and {@code /b/x}. A path that starts with none of the prefixes
+     * has no variants.
      */
     Stream<String> underEachPrefix(String decoded) {
         String prefix = prefixOf(decoded);
@@ -162,8 +161,8 @@ final class RewriteFilter implements RequestFilter {
     }
 
     /**
-     * Returns whether a request may be a browser's request for a page. Only these requests are redirected to add a
-     * trailing slash, because other clients often do not follow redirects.
+     * Returns whether a request could be a page load in a browser. Only page loads get the trailing-slash redirect,
+     * because other clients may not follow it.
      */
     private static boolean isForPage(RequestHead head) {
         return (head.methodIs("GET") || head.methodIs("HEAD")) && !head.upgrade;
@@ -179,9 +178,11 @@ final class RewriteFilter implements RequestFilter {
     }
 
     /**
-     * Removes {@code prefix} from the start of the path {@code text}. The path is percent-encoded but the prefix is
-     * not, so each escape counts as one character. The result is empty or begins with a slash. The caller must have
-     * checked that every interpretation of the path starts with the prefix.
+     * Strips a prefix from a path. The result is empty or begins with a slash. The caller must have checked that the
+     * prefix matches unambiguously.
+     *
+     * @param text the percent-encoded path
+     * @param prefix the decoded prefix
      */
     private static String after(String text, String prefix) {
         int at = 0;

@@ -12,9 +12,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rewritten path and host of a request. As a response stage, it also maps the application's {@code Location} header
- * and cookies back to the original path and host. Each instance belongs to one request and is confined to its event
- * loop.
+ * Holds a request's rewritten path and host. It also reverses the rewrite in the response's {@code Location} header and
+ * cookies. Each instance belongs to one request and is confined to that request's event loop.
  */
 public final class RewrittenTarget implements ResponseStage {
     private static final String SET_COOKIE = "Set-Cookie";
@@ -29,8 +28,8 @@ public final class RewrittenTarget implements ResponseStage {
     private boolean preflight;
 
     /**
-     * The prefix as seen by the application ({@code inside}) and by the client ({@code outside}), without a trailing
-     * slash. Null if no prefix was replaced.
+     * The path prefix after the rewrite. The next field holds the prefix before the rewrite. Neither has a trailing
+     * slash, and both are null if no prefix was replaced.
      */
     private @Nullable String inside;
 
@@ -145,9 +144,9 @@ public final class RewrittenTarget implements ResponseStage {
         if (outside.length() > inside.length()
                 && !sent.equals(Objects.requireNonNull(path).text() + "/")
                 && RequestPath.isWithin(sent, outside, false)) {
-            // The path already starts with the public prefix, so assume that the application added it from
-            // X-Forwarded-Prefix, and do not add it again. The exception is a redirect that just appends a slash to the
-            // requested path, where the match is a coincidence.
+            // The application has already added the public prefix, probably from X-Forwarded-Prefix, so do not add it
+            // again. (The condition above skips redirects that merely append a slash, where a matching prefix is a
+            // coincidence.)
             return sent;
         }
         String mapped = outside + sent.substring(inside.length());

@@ -2,10 +2,7 @@ package io.scrimplb.proxy.filter;
 
 import java.util.SplittableRandom;
 
-/**
- * The keyed hash function SipHash-1-3 (Aumasson and Bernstein, 2012), which prevents an attacker from finding
- * collisions. Immutable.
- */
+/** SipHash-1-3 (Aumasson and Bernstein, 2012). Its secret key keeps attackers from finding collisions. Immutable. */
 final class SecretHash {
     private static final long BYTES = 8;
 

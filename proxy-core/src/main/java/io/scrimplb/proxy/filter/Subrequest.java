@@ -5,16 +5,17 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * A GET request that a filter sends to an upstream on behalf of a client request. It uses normal balancing, connection
- * pooling, retries and tunnels, but bypasses all filters. The proxy adds the client request's {@code X-Forwarded-For},
- * {@code X-Real-IP} and {@code X-Request-Id}.
+ * An extra GET request that a filter makes while processing a client's request. A subrequest is proxied like any other
+ * request, but bypasses all filters. It inherits {@code X-Forwarded-For}, {@code X-Real-IP} and {@code X-Request-Id}
+ * from the client's request.
  *
- * @param upstream the name of the upstream, which does not need a route
+ * @param upstream the name of the destination upstream, which does not need a route
  * @param target the path and query
- * @param headers the headers, including {@code Host}; forwarding headers are sent unchanged
- * @param mayPassProxy if false, any intermediate Scrimp LB rejects the subrequest as a loop
+ * @param headers the headers, including {@code Host}. Any forwarding headers in this list are sent unchanged
+ * @param mayPassProxy whether the subrequest may go through a Scrimp LB on its way. If false, that proxy rejects it as
+ *     a loop
  * @param timeout the time limit for the complete response
- * @param maxBodyBytes the maximum body size; a larger response is treated as invalid
+ * @param maxBodyBytes the maximum size of the response body; a larger response is treated as invalid
  */
 public record Subrequest(
         String upstream,

@@ -3,12 +3,11 @@ package io.scrimplb.proxy.filter;
 import java.util.concurrent.atomic.AtomicLongArray;
 
 /**
- * A fixed-size, lock-free table of per-client token buckets. Each bucket is stored as the time at which it will be full
- * again (the virtual scheduling form of the generic cell rate algorithm, ITU-T I.371). Thread-safe.
+ * A fixed-size, lock-free table of per-client token buckets. A bucket is represented by a single timestamp: the time
+ * when it will be full again. This is the generic cell rate algorithm (ITU-T I.371). Thread-safe.
  *
- * <p>Each client maps to {@link #WAYS} slots. If all are occupied, the bucket with the most tokens is evicted. An
- * evicted client starts again with a full bucket, so this choice gives away the fewest tokens and keeps throttled
- * clients throttled.
+ * <p>Each client hashes to four slots. If all four are taken, the fullest bucket is evicted. An evicted client starts
+ * over with a full bucket, so this choice changes the least.
  */
 public final class TokenBuckets {
     static final int WAYS = 4;
@@ -18,8 +17,8 @@ public final class TokenBuckets {
     private final long originNanos;
 
     /**
-     * @param clients number of buckets, a power of two; each takes 16 bytes
-     * @param nowNanos as for {@link #take}
+     * @param clients the number of buckets, which must be a power of two. Each bucket takes 16 bytes
+     * @param nowNanos the current {@code System.nanoTime()}
      */
     public TokenBuckets(int clients, long nowNanos) {
         table = new AtomicLongArray(clients * 2);
@@ -69,12 +68,11 @@ public final class TokenBuckets {
     }
 
     /**
-     * Deducts tokens that the client used on another load balancer. The bucket may go into debt, which makes the client
-     * wait longer.
+     * Deducts tokens that the client used on another load balancer. The balance may become negative.
      *
-     * @param costNanos the time needed to refill the tokens
-     * @param usedNanos the {@link System#nanoTime()} at which they were used
-     * @param maxNanos the maximum time from {@code usedNanos} until the bucket is full again
+     * @param costNanos the number of tokens, expressed as their refill time
+     * @param usedNanos when the tokens were used, as a {@link System#nanoTime()} value
+     * @param maxNanos caps the debt. The deduction cannot delay a full refill beyond {@code usedNanos + maxNanos}
      */
     void charge(long client, long costNanos, long usedNanos, long maxNanos) {
         long used = Math.max(0, usedNanos - originNanos);
@@ -92,7 +90,7 @@ public final class TokenBuckets {
         }
     }
 
-    /** Returns the client's slot, or the slot to evict if the client has none. */
+    /** Returns the client's slot. For an unknown client, returns the best slot to reuse. */
     private int find(long client, int first) {
         int soonest = first;
         for (int slot = first; slot < first + WAYS; slot++) {

@@ -9,8 +9,8 @@ import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Starts a trace for requests that are not part of one (W3C Trace Context, 3.2 and 4.3). A valid {@code traceparent} is
- * forwarded unchanged, because the proxy records no spans itself.
+ * Starts a new trace if a request has no valid {@code traceparent} header (W3C Trace Context, 3.2 and 4.3). A valid
+ * header is forwarded unchanged, because the proxy records no spans of its own.
  */
 public record TraceFilter() implements RequestFilter {
     private static final String TRACE_PARENT = "traceparent";
@@ -32,7 +32,7 @@ public record TraceFilter() implements RequestFilter {
     public @Nullable LocalReply apply(FilteredRequest request) {
         if (!isTraced(ParsedRequest.of(request).head())) {
             request.editRequest(HeaderEdit.set(TRACE_PARENT, next()));
-            // Remove tracestate, which belongs to the invalid traceparent.
+            // We have started a new trace, so the client's tracestate header no longer applies.
             request.editRequest(NO_STATE);
         }
         return null;

@@ -16,8 +16,8 @@ final class UnreportedUsage {
     private static final int WAYS = 4;
 
     /**
-     * Replaces an entry's request count once the count has been reported. A thread that increments it afterwards sees a
-     * negative value, and knows that it needs a new entry.
+     * Stored as an entry's request count once the entry has been reported. A thread that increments the count later
+     * gets a negative result, and then creates a new entry.
      */
     private static final int TAKEN = Integer.MIN_VALUE;
 

@@ -22,8 +22,8 @@ public final class ValueTemplate {
     private static final List<String> PLACEHOLDERS = List.of(CLIENT, HOST, PATH, QUERY);
 
     /**
-     * Matches escape sequences and anything that looks like a variable. It does not match JSON, percent-encoding or
-     * most passwords.
+     * Matches escape sequences and variables, including the variable syntax of other proxies. The pattern is designed
+     * to avoid false matches in JSON, percent-encoded text and passwords.
      */
     private static final Pattern SPECIAL = Pattern.compile(String.join(
             "|",

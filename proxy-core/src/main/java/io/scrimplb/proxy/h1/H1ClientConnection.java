@@ -45,15 +45,15 @@ public final class H1ClientConnection extends SweepableHandler {
     private static final int MAX_WAITING_BYTES = 64 * 1024;
 
     /**
-     * A connection is dropped if its unprocessed input exceeds a quarter of the memory budget for buffers. That can
-     * happen when a client half-closes, because all its pending input then arrives at once. A quarter leaves room for
-     * the copy that is made when the buffer grows.
+     * A connection is dropped if its unprocessed input exceeds 1/4 of the buffer memory budget. This can happen after a
+     * half-close, which delivers all pending input at once. The limit leaves headroom for copying the buffer as it
+     * grows.
      */
     private static final int HALF_CLOSED_PART = 4;
 
     /**
-     * Before closing a connection, the proxy asks the kernel whether any output is still unsent. That system call is
-     * skipped if the connection has written no more than this many bytes.
+     * Before closing a connection, the proxy checks for unsent data. To save a system call, it skips the check for
+     * output up to this size.
      */
     private static final int SHORT_OUTPUT_BYTES = 16 * 1024;
 
@@ -268,7 +268,7 @@ public final class H1ClientConnection extends SweepableHandler {
         return true;
     }
 
-    /** Switches to HTTP/2 for a client that connected with prior knowledge (RFC 9113, 3.3). */
+    /** Switches to HTTP/2 after the client has sent the HTTP/2 preface without negotiation (RFC 9113, 3.3). */
     private void becomeHttp2() {
         ChannelPipeline pipeline = context().pipeline();
         ByteBuf waiting = leaveWithInput();
@@ -277,7 +277,8 @@ public final class H1ClientConnection extends SweepableHandler {
         ChannelInboundHandler next = h1.http2(listener);
         pipeline.addLast(next);
         try {
-            // Calls the handler directly, because the handlers before it have already seen these bytes.
+            // Pass the bytes straight to the HTTP/2 handler. They have already been through the earlier handlers in the
+            // pipeline.
             next.channelRead(pipeline.context(next), waiting);
         } catch (Exception e) {
             pipeline.fireExceptionCaught(e);
@@ -341,8 +342,8 @@ public final class H1ClientConnection extends SweepableHandler {
             return;
         }
         watch.restart(h1.loop.now());
-        // The client may already be sending its next request if the response promised keep-alive. So stay open even if
-        // the listener has begun to drain, provided that the drain has a grace period for such requests.
+        // After a keep-alive response, the client's next request may already be on its way. If a grace period is
+        // configured, wait for that request even while the listener is draining.
         if (persistent && (!mustClose() || (!inputEnded && h1.context.lastRequestNanos() > 0))) {
             phase = Phase.HEAD;
             stream.flush();
@@ -424,8 +425,8 @@ public final class H1ClientConnection extends SweepableHandler {
         }
         Exchange current = exchange;
         if (inputEnded && watch.still(stream.pendingMark() + stream.bytesOut(), nowNanos) > deadlines.clientIdle()) {
-            // Close a half-closed connection that has made no progress for the idle timeout. The client has most likely
-            // disconnected and is not waiting for the response.
+            // The client has closed its side, and the idle timeout has passed without progress. The client is most
+            // likely gone, so close the connection.
             context().close();
         } else if (current != null) {
             current.sweep(nowNanos);

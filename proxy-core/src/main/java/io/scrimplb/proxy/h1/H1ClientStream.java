@@ -38,9 +38,8 @@ final class H1ClientStream implements ClientStream {
     private @Nullable BoundConnections bound;
 
     /**
-     * Identifies this client to the request pacer, which delays new requests while a client has too many large
-     * responses in progress. Empty if the connection is exempt because it may carry several clients. Null until first
-     * needed.
+     * Identifies the client for pacing, which delays new requests while the client has too many large downloads. Null
+     * until first needed. Empty if the connection may be shared by several clients, in which case there is no pacing.
      */
     private @Nullable OptionalLong pacedClient;
 

@@ -76,20 +76,20 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
     private long idleSinceNanos;
 
     /**
-     * Whether the endpoint recently sent extra bytes after a response, which makes it unsafe to reuse this connection.
-     * If so, the current request was sent with {@code Connection: close}.
+     * Whether the current request was sent with {@code Connection: close} as a precaution. This is done for endpoints
+     * that have recently sent extra bytes after a response.
      */
     private boolean distrusted;
 
     /**
-     * Whether the last request and its response were both complete, so that any further bytes from the endpoint are a
-     * protocol violation.
+     * Whether the last request and its response are both complete. If so, any further bytes from the endpoint violate
+     * the protocol.
      */
     private boolean finished;
 
     /**
-     * Blocks reuse of a TLS connection while the end of its response is being handled. At that point, the TLS engine
-     * may still hold extra bytes from the endpoint, which would be mistaken for the next response.
+     * True while the end of a TLS response is being processed. The connection must not be reused yet: the TLS engine
+     * may still hold stray bytes, which would be mistaken for the next response.
      */
     private boolean decrypting;
 
@@ -331,8 +331,8 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
         h1.loop.tick();
         Exchange waiting = exchange;
         if (waiting == null) {
-            // Close this connection, because the request has gone to another endpoint that connected first. Left idle,
-            // it could block a single-threaded server, which would wait for a request on it.
+            // The request went to another endpoint that connected first. Do not pool this unused connection: a
+            // single-threaded server would hang on it, waiting for a request.
             endpoint.connected(h1.loop.now());
             close();
         } else {
@@ -419,18 +419,18 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
         } else if (head.status < 200) {
             current.interimResponse(head);
         } else {
-            // A distrusted endpoint recently sent extra bytes after a response, and we need to know whether it still
-            // does. Extra bytes are recorded only on keep-alive connections, so count this connection as one. It is
-            // still closed after the response.
+            // A distrusted endpoint has recently sent stray bytes after a response. We want to know whether it still
+            // does, but stray bytes are recorded only if keepAlive is true. The connection is closed after the response
+            // regardless.
             keepAlive = head.keepAlive() || distrusted;
             state = State.BODY;
             boolean announcesBody = head.lines.contentLength != 0 && head.status != 204 && head.status != 304;
             current.responseHead(head, body);
             if (body.done() && exchange == current) {
                 if (announcesBody && channel != null) {
-                    // This is a response to HEAD, for which many applications wrongly send a body in a second write.
-                    // TCP may hold that write back until the first is acknowledged. Send the ACK now, so that a stray
-                    // body shows up before the connection is reused.
+                    // Many applications wrongly send a body in response to HEAD. TCP may delay that body until we
+                    // acknowledge the headers. Send the ACK now, so that a stray body arrives before the connection is
+                    // reused.
                     closing |= !UnreadInput.solicit(channel);
                 }
                 responseEnded(current, in.isReadable());
@@ -483,8 +483,8 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
         closing |= unreadBytes;
         exchange = null;
         state = State.QUIET;
-        // The call below may start the client's next request. That request must not reuse this connection while the TLS
-        // engine may still hold unread bytes.
+        // responseEnd() may start the client's next request. Prevent reuse of this connection during the call, because
+        // the TLS engine may still hold unread bytes.
         decrypting = encrypts;
         current.responseEnd(this, keepAlive && !lost, body.trailers());
         decrypting = false;
@@ -565,8 +565,8 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
     @Override
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
         if (cause instanceof IOException) {
-            // Only record the I/O error, and leave closing to Netty. After a failed read, it closes the channel. After
-            // a failed write, it shuts down just the output, so the response can still be read.
+            // Do not close the channel here. Netty closes it after a failed read. After a failed write, Netty shuts
+            // down only the output, so we can still read the response.
             lost = true;
             return;
         }

@@ -23,11 +23,11 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Objects that all HTTP/1.x connections of one event loop share, and the pool of idle connections to endpoints. Only used on that
- * loop.
+ * Objects shared by the HTTP/1.x connections of one event loop, including the pool of idle endpoint connections.
+ * Confined to that loop.
  */
 public final class H1Resources implements Exchange.Connector {
-    /** Number of bytes covered by the first search for the end of a message head. Most heads are shorter than this. */
+    /** How many bytes to examine first when looking for the end of a message head. Most heads fit. */
     private static final int USUAL_HEAD_BYTES = 2 * 1024;
 
     final Loop loop;
@@ -42,8 +42,8 @@ public final class H1Resources implements Exchange.Connector {
     /**
      * Creates the shared HTTP/1.x objects for one event loop.
      *
-     * @param http2 creates the handler that takes over when a client starts with the HTTP/2 connection preface. The
-     *     handler receives the input that follows {@code PRI * HTTP/2.0} and the empty line after it
+     * @param http2 creates the handler for a client that sends the HTTP/2 connection preface. The first two lines of
+     *     the preface will already have been consumed
      */
     public H1Resources(
             EventLoops loops, Exchange.Pool exchangePool, Function<ListenerHandle, ChannelInboundHandler> http2) {
@@ -128,9 +128,10 @@ public final class H1Resources implements Exchange.Connector {
     }
 
     /**
-     * Creates the HTTP/1.1 handler for a TLS connection to an endpoint. The caller must fire channelActive on it.
+     * Creates the HTTP/1.1 handler for a TLS connection to an endpoint. The caller must fire the {@code channelActive}
+     * event.
      *
-     * @param exchange the request for which the connection was opened, or null if that request no longer needs it
+     * @param exchange the request waiting for this connection, or null if there is none
      */
     public ChannelHandler speaking(Endpoint endpoint, @Nullable Exchange exchange) {
         return new H1EndpointConnection(this, endpoint.state(), exchange, true);

@@ -61,8 +61,10 @@ final class RequestOutput {
     }
 
     /**
-     * Sends the request line followed by {@code Connection: close}, and returns the length of the request line. The
-     * added header comes first, because some servers read only the first {@code Connection} header.
+     * Sends the request line and a {@code Connection: close} header. This header must precede the others, because some
+     * servers read only the first {@code Connection} header.
+     *
+     * @return the length of the request line
      */
     private int sendRequestLineAndClose(HeadBuffer head, Channel to) {
         int length = 1;

@@ -34,8 +34,8 @@ final class ResponseFraming {
     void decide(ResponseHead head, RequestFacts request, MessageBody body, boolean mayPersist) {
         modern = request.modern;
         boolean bodiless = head.bodiless(request.isHead);
-        // A response without a body normally gets no "Transfer-Encoding: chunked". A HEAD response keeps the header to
-        // mirror the GET response, except with status 204, which must never have it (RFC 9112, 6.1).
+        // Omit "Transfer-Encoding: chunked" if there is no body. The exception is a HEAD response, which mirrors the
+        // GET response. A 204 response must never have the header (RFC 9112, 6.1).
         chunked = head.lines.chunked && modern && (!bodiless || (request.isHead && head.status != 204));
         closeDelimited = false;
         if (bodiless) {

@@ -14,14 +14,14 @@ public final class AbandonedStreams {
     static final int BURST = 4 * H2Limits.MAX_STREAMS;
 
     /**
-     * When a client disconnects, only unanswered streams younger than this count as abandoned. An older stream may be a
-     * legitimate long poll.
+     * When a client disconnects, its unanswered streams count as abandoned if they are less than a second old. Older
+     * streams may be legitimate long polls.
      */
     public static final long PATIENT_NANOS = 1_000_000_000L;
 
     /**
-     * Maximum number of abandoned streams counted against a client. The count drains over time, so the cap ensures that
-     * a blocked client is readmitted within a minute after it stops.
+     * Maximum number of abandoned streams counted against a client. The count decreases steadily and takes one minute
+     * to fall from this value to zero. A client is therefore blocked for at most a minute after its abuse ends.
      */
     private static final int MAX_DEBT = 60 * AbuseGuard.RESETS_PER_SECOND;
 
@@ -41,7 +41,10 @@ public final class AbandonedStreams {
         return buckets.peek(key(client), INTERVAL_NANOS, BURST, nowNanos) > 0;
     }
 
-    /** Hashes a client with multiply-shift hashing. The bits are reversed because the table indexes by the low bits. */
+    /**
+     * Hashes a client's address. Multiplication mixes the high bits best, but the table uses the low bits, so the
+     * result is bit-reversed.
+     */
     private long key(InetAddress client) {
         return Long.reverse(ClientAddresses.network(client) * salt);
     }

@@ -12,11 +12,11 @@ import io.netty.handler.codec.http2.Http2FrameTypes;
  */
 final class AbuseGuard {
     /**
-     * The number of stream resets that a peer may cause in a burst. It covers resets that the peer sends (Rapid Reset,
-     * CVE-2023-44487) and resets that it provokes (MadeYouReset, CVE-2025-8671).
+     * The allowed burst of stream resets. Resets count whether the peer sends them (Rapid Reset, CVE-2023-44487) or
+     * provokes them (MadeYouReset, CVE-2025-8671).
      *
-     * <p>The limit leaves room for a browser, which cancels a few dozen requests when it leaves a page. Each stream
-     * that completes normally adds one reset back to the budget.
+     * <p>Browsers stay well below the limit: leaving a page cancels a few dozen requests. Each successful stream earns
+     * the peer one more reset.
      */
     static final int RESETS = 200;
 
@@ -24,8 +24,8 @@ final class AbuseGuard {
     static final int RESETS_PER_SECOND = 100;
 
     /**
-     * A peer may cancel a stream without penalty once the stream is this old, for example on a timeout. This does not
-     * enable a flood: with 128 concurrent streams, a peer can cancel at most 512 such streams per second.
+     * Streams older than this may be cancelled without penalty. An attacker who waits this long is harmless: with 128
+     * concurrent streams, it can cancel only 512 per second.
      */
     static final long PATIENT_NANOS = 250_000_000L;
 
@@ -36,21 +36,19 @@ final class AbuseGuard {
     static final int USELESS_FRAMES_PER_SECOND = 100;
 
     /**
-     * One SETTINGS frame counts as this many useless frames. It is expensive to process, because it must be
-     * acknowledged and may change every stream's window.
+     * A SETTINGS frame counts as ten frames, because it needs an acknowledgement and may resize every stream's window.
      */
     static final int SETTINGS_COST = 10;
 
     /**
-     * The peer is allowed one more control frame each time we send it this many bytes. This leaves room for the
-     * WINDOW_UPDATE frames of a normal download, but stops a peer that sends one for every byte.
+     * The peer may send one more control frame for every 128 bytes that we send. That is plenty for the WINDOW_UPDATE
+     * frames of a normal download.
      */
     static final int BYTES_A_FRAME = 128;
 
     /**
-     * The peer is allowed this many more control frames each time we send it a message head or a piece of a body. Peers
-     * typically respond with one WINDOW_UPDATE for the stream and another for the connection. gRPC libraries add a PING
-     * to measure the round trip, and browsers add a priority frame.
+     * Each time we send headers or body data, the peer may answer with four control frames. A typical answer is two
+     * WINDOW_UPDATE frames (stream and connection), plus a gRPC PING or a browser's priority frame.
      */
     static final int FRAMES_A_PART = 4;
 
@@ -116,17 +114,18 @@ final class AbuseGuard {
     }
 
     /**
-     * Allows the peer a few more control frames, with which it can react to a message head or piece of body that we
-     * have sent. The allowance is per piece and not per DATA frame, because a peer could multiply the frames by
-     * advertising a tiny flow-control window.
+     * Allows the peer a few more control frames. Called each time we forward a message head or a piece of a body.
+     *
+     * <p>Do not call this for every DATA frame. A peer could earn extra credit by advertising a tiny window, which
+     * splits the body into many frames.
      */
     void forwarded() {
         frames = Math.min(USELESS_FRAMES, frames + FRAMES_A_PART);
     }
 
     /**
-     * Allows the peer more control frames in proportion to the bytes that we have sent, because it needs to answer them
-     * with WINDOW_UPDATE frames.
+     * Grants the peer more control frames after we have sent data. The more data the peer receives, the more
+     * WINDOW_UPDATE frames it needs.
      */
     void sent(int bytes) {
         frames = Math.min(USELESS_FRAMES, frames + (double) bytes / BYTES_A_FRAME);

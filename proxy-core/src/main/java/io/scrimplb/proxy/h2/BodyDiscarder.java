@@ -12,8 +12,8 @@ import io.scrimplb.proxy.transport.LingeringClose;
  */
 public final class BodyDiscarder {
     /**
-     * The stream is reset once this many bytes of the request body have been discarded. Clients normally notice the
-     * response much earlier, because flow control forces them to read while they send.
+     * Maximum number of request body bytes to discard before resetting the stream. Most clients see the response and
+     * stop sending well before this limit.
      */
     static final long MAX_BYTES = 32L * 1024 * 1024;
 

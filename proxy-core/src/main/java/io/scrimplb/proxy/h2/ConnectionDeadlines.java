@@ -31,8 +31,8 @@ final class ConnectionDeadlines {
     }
 
     /**
-     * Restarts the timeout for receiving a frame, unless the client is still sending the same frame as before. Called
-     * after each read once the client's first SETTINGS frame has arrived.
+     * Restarts the frame timeout if the read completed a frame or left none unfinished. Call this after every read once
+     * the client's SETTINGS frame has arrived.
      */
     void readCompleted(H2Codec codec, long nowNanos) {
         if (!codec.inFrame() || codec.frames() != frames) {
@@ -57,11 +57,10 @@ final class ConnectionDeadlines {
     }
 
     /**
-     * Returns whether a frame or field block has been incomplete for too long. A DATA frame times out only if no bytes
-     * arrive at all.
+     * Returns whether a frame or header block has been incomplete for too long. A DATA frame may take any time as long
+     * as bytes keep arriving. The first SETTINGS frame has the same timeout as a request head.
      *
-     * @param settingsReceived whether the client's first SETTINGS frame has arrived; it has the same timeout as a
-     *     request head
+     * @param settingsReceived whether the client's first SETTINGS frame has arrived
      */
     boolean slow(H2Codec codec, boolean settingsReceived, long nowNanos, Deadlines deadlines) {
         if (!codec.inFrame() && settingsReceived) {

@@ -49,8 +49,8 @@ final class EncodedFields extends OpaqueHeaders {
     }
 
     /**
-     * Writes pre-encoded field sections for one connection. The first section also tells the peer that the dynamic
-     * table is not used.
+     * Writes already encoded header blocks for one connection. Before the first block, it tells the peer that HPACK's
+     * dynamic table will not be used.
      */
     static final class Encoder implements Http2HeadersEncoder, Http2HeadersEncoder.Configuration {
         private boolean begun;

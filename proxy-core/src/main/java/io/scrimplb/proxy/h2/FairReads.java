@@ -10,14 +10,16 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Schedules reads fairly when the HTTP/2 clients of an event loop open more streams than it can handle. Each client has
- * a queue, and the queues are served round robin (fair queuing, Nagle 1987). A single 3 KB read can open 128 streams,
- * so without this the loop would process an entire flood before accepting another client. Confined to the event loop.
+ * Keeps a flood of HTTP/2 streams from starving the other clients of an event loop. Floods are cheap to send: 3 KB of
+ * input can open 128 streams.
+ *
+ * <p>Under overload, input is queued per client, and the queues are served round robin (fair queuing, Nagle 1987).
+ * Confined to the event loop.
  */
 final class FairReads {
     /**
-     * The number of new streams that the event loop opens from postponed input before it polls its sockets again. Input
-     * starts being postponed when clients open twice this many streams in one go.
+     * The number of new streams to open between socket polls during overload. A burst counts as overload when it
+     * reaches twice this size.
      */
     static final int QUANTUM = 128;
 
@@ -34,7 +36,7 @@ final class FairReads {
      */
     private final Map<Long, Set<Reader>> waiting = new LinkedHashMap<>();
 
-    /** Number of streams opened since the event loop last began processing the postponed reads. */
+    /** Number of streams opened since the last call of {@code turn()} began. */
     private int begun;
 
     private boolean turnScheduled;

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * contents are valid until the next section is decoded.
  */
 public final class FieldSection extends OpaqueHeaders {
-    /** Bytes that HTTP/1.1 form adds to a field: colon, space, CR and LF. */
+    /** The overhead of one header line in HTTP/1.1: colon, space, CR and LF. */
     static final int LINE_BYTES = 4;
 
     /** Minimum size charged for a {@code cookie} field, so that thousands of empty cookies still reach the limit. */
@@ -171,9 +171,9 @@ public final class FieldSection extends OpaqueHeaders {
     }
 
     /**
-     * Converts this section to the lines of an HTTP/1.1 trailer, without the fields that are not allowed there (RFC 9113, 8.1).
+     * Formats these fields as HTTP/1.1 trailers. Fields that are forbidden in trailers are dropped (RFC 9113, 8.1).
      *
-     * @return the lines, each with its CRLF; may be empty
+     * @return zero or more lines, each ending with CRLF
      */
     public byte[] trailerLines() throws MalformedBodyException {
         if (overflown || length > TrailerFields.MAX_BYTES) {
@@ -198,15 +198,15 @@ public final class FieldSection extends OpaqueHeaders {
     /** Netty's HPACK decoder (RFC 7541), which writes into the {@link FieldSection} of the event loop. One per connection. */
     static final class Decoder extends DefaultHttp2HeadersDecoder {
         /**
-         * Disables Netty's header size limit, which closes the connection when exceeded. {@code FieldSection} enforces
-         * the limit instead, so that the client still receives an error response.
+         * Disables Netty's header size limit, because Netty would close the connection on oversized headers. {@code
+         * FieldSection} checks the size instead, so the client gets an error response.
          */
         private static final long UNLIMITED = 0xffff_ffffL;
 
         /**
-         * Maximum compressed size of a field block, as a multiple of the head size limit. Up to this size, an oversized
-         * head is answered with 431. A larger block closes the connection before it is decoded, which bounds the memory
-         * used by a CONTINUATION flood (CVE-2024-27316).
+         * The hard limit on a compressed header block, as a multiple of the configured head size limit. Exceeding only
+         * the configured limit results in status 431. Exceeding the hard limit closes the connection without decoding
+         * the block. This bounds the memory used by a CONTINUATION flood (CVE-2024-27316).
          */
         private static final long BLOCK_FACTOR = 2;
 

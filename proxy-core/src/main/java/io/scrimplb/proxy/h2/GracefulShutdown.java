@@ -4,9 +4,9 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http2.Http2Error;
 
 /**
- * Closes a client connection without losing requests (RFC 9113, 6.8). The first GOAWAY asks the client to stop opening
- * streams, while requests in transit are still served. Once the client has received it, a second GOAWAY announces the
- * last stream ID. Runs on the connection's event loop.
+ * Closes a client connection without losing requests, by sending two GOAWAY frames (RFC 9113, 6.8). The first frame
+ * asks the client to stop opening streams. The second follows after requests in transit have had time to arrive, and
+ * names the last stream that will be served. Runs on the connection's event loop.
  */
 final class GracefulShutdown {
     /** How long to wait for the answer to the PING that follows the first GOAWAY. */
@@ -28,9 +28,10 @@ final class GracefulShutdown {
     }
 
     /**
-     * Sends the final GOAWAY once the client has confirmed the first one, or has failed to do so within a second.
+     * Sends the final GOAWAY if it is due. It is due when the client confirms the first GOAWAY, or after a one-second
+     * timeout.
      *
-     * @param acknowledged whether the client has answered the PING that followed the first GOAWAY
+     * @param acknowledged whether the client has confirmed by answering our PING
      */
     void complete(H2Codec codec, boolean acknowledged, long nowNanos) {
         if (begun && !complete && (acknowledged || nowNanos - begunNanos > ANSWER_NANOS)) {

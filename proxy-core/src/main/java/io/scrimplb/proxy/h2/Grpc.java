@@ -25,8 +25,8 @@ public final class Grpc {
     private Grpc() {}
 
     /**
-     * Returns trailers with the gRPC status UNAVAILABLE, for a call whose endpoint connection was lost. Clients retry
-     * after that status, but not after a stream reset.
+     * Returns the trailers to send when the endpoint connection is lost during a call. Their status is UNAVAILABLE,
+     * which makes gRPC clients retry. A stream reset would not.
      */
     public static byte[] lostTrailers() {
         return ("grpc-status: " + UNAVAILABLE + "\r\ngrpc-message: load balancer: " + ErrorCause.RESPONSE_CUT.label()
@@ -46,10 +46,7 @@ public final class Grpc {
                 && !Ascii.startsWith(request.bytes, from, to, MEDIA_TYPE + "-");
     }
 
-    /**
-     * Returns whether a response's final fields contain a gRPC status that indicates a server error, comparable to HTTP
-     * 5xx.
-     */
+    /** Returns whether the {@code grpc-status} at the end of a response is the equivalent of an HTTP 5xx error. */
     static boolean isServerError(FieldSection last) {
         int field = last.indexOf(STATUS);
         if (field < 0) {

@@ -46,11 +46,11 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
     private boolean settingsReceived;
 
     /**
-     * Whether to delay the first input by one event loop iteration, to see if the client has already reset the
-     * connection.
+     * True if we must check for a TCP reset before processing the first input. The check takes one event loop
+     * iteration.
      *
-     * <p>Without TLS, an attacker can send requests and a TCP reset before the connection is even accepted. Processing
-     * those requests would keep the proxy from accepting real clients.
+     * <p>On a plaintext port, an attacker can send requests and reset the connection before we even accept it.
+     * Processing such requests would starve real clients.
      */
     private boolean mayBeReset;
 
@@ -61,9 +61,8 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
     private @Nullable ByteBuf deferred;
 
     /**
-     * The number of streams that got a response, minus the number that the client abandoned. A positive value marks
-     * this connection as well-behaved, so it stays open even if other connections from the same address abandon too
-     * many streams.
+     * The number of answered streams minus the number of abandoned streams. A positive value keeps this connection open
+     * even if too many streams from the same IP address have been abandoned.
      */
     private long usefulness;
 
@@ -77,8 +76,8 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
     private long waitingBytes;
 
     /**
-     * A running total of forwarded bytes, used to tell whether this connection is making progress. It includes the
-     * bytes that have left the streams' buffers, and the uploads of streams that have closed.
+     * A byte counter for detecting progress. It grows when data leaves a stream's buffer. When a stream closes, the
+     * size of its upload is added too.
      */
     private long releasedBytes;
 
@@ -99,8 +98,8 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
     }
 
     /**
-     * A connection in clear text whose client starts with HTTP/2 (RFC 9113, 3.3). The HTTP/1.1 parser has already read the
-     * first two lines of the preface.
+     * Creates a plaintext connection for a client that speaks HTTP/2 from the start (RFC 9113, 3.3). The HTTP/1.1
+     * parser has already consumed the first two lines of the HTTP/2 preface.
      */
     public static H2ClientConnection priorKnowledge(H2Resources h2, ListenerHandle listener) {
         return new H2ClientConnection(h2, listener, null, new Preface(Preface.HEAD_BYTES));
@@ -263,15 +262,14 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
                 && h2().abandoned().areTooMany(peer().inet(), h2().loop().now())) {
             throw Http2Exception.connectionError(Http2Error.ENHANCE_YOUR_CALM, "too many streams were abandoned");
         } else if (codec().connection().remote().numActiveStreams() > H2Limits.MAX_STREAMS) {
-            // Refuse a stream beyond the limit. A client may open one in good faith before it has read our SETTINGS. If
-            // Netty enforced the limit, it would forget the refused stream and fail the whole connection on that
-            // stream's next frame.
+            // Refuse the stream but keep the connection, because the client may not have seen our stream limit yet. We
+            // enforce the limit ourselves because Netty would close the connection on the stream's next frame.
             codec().guard().useless(1, h2().loop().now());
             codec().reset(stream, Http2Error.REFUSED_STREAM);
         } else if (codec().connection().remote().numActiveStreams() > H2Limits.THROTTLED_STREAMS
                 && h2().loop().memory().isThrottled(client)) {
-            // Refuse the stream because this client is throttled to save memory. Do not count it as abuse, since the
-            // client kept to the stream limit in our SETTINGS.
+            // This client is being throttled to save memory, so refuse the stream. The refusal does not count as abuse,
+            // because the client has not exceeded our advertised stream limit.
             codec().reset(stream, Http2Error.REFUSED_STREAM);
         } else if (streamId == 1 && secure() && GitPushDetector.needsHttp1(fields::firstValue)) {
             codec().reset(stream, Http2Error.HTTP_1_1_REQUIRED);
@@ -301,8 +299,8 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
     }
 
     /**
-     * Turns off Netty's limit on concurrent streams, which takes effect when the client acknowledges our SETTINGS.
-     * {@link #headers} enforces the limit instead.
+     * Disables Netty's limit on concurrent streams, because this class enforces the limit itself. Netty has just
+     * enabled its limit in response to the SETTINGS acknowledgement.
      */
     @Override
     void settingsAcknowledged() {
@@ -334,11 +332,11 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
     }
 
     /**
-     * Adds a closing stream's bytes to the connection's {@link #progressMark}. Otherwise that counter would fall when
-     * the stream is removed, which would hide the progress of other streams.
+     * Carries a closing stream's byte count over into the connection's progress counter. Otherwise the counter would
+     * drop, which could hide the progress of other streams.
      *
      * @param forwardedBytes the bytes that the stream has forwarded to its endpoint
-     * @param droppedBytes the buffered bytes that the stream is discarding, which must not count as progress
+     * @param droppedBytes the buffered bytes being discarded, which do not count as progress
      */
     void keepProgress(long forwardedBytes, long droppedBytes) {
         releasedBytes += forwardedBytes - droppedBytes;
@@ -362,8 +360,8 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
     }
 
     /**
-     * Records that the client opened a stream and quickly gave it up without waiting for a response. A client that does
-     * this too often is disconnected. Trusted proxies are exempt because they carry many clients.
+     * Records that the client cancelled a new stream without waiting for a response. A client that cancels too many
+     * streams is disconnected. Trusted proxies are exempt because they carry many clients.
      */
     void abandoned() {
         if (--usefulness < 0 && !snapshot().trusted(listener).contains(peer().inet())) {
@@ -530,8 +528,8 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
 
     @Override
     public void sweep(long nowNanos) {
-        // Check whether to drain. A connection that was accepted just as its listener closed may have missed the
-        // notification.
+        // If the listener closed while this connection was being accepted, we may have missed the signal to drain.
+        // Check again now.
         drain();
         if (!isOpen()) {
             return;

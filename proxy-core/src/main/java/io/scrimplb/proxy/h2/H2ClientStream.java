@@ -248,8 +248,8 @@ final class H2ClientStream extends MultiplexedStream implements H2Stream {
     }
 
     /**
-     * Returns whether a stream reset from the endpoint is passed on to the client. This is done for gRPC calls and for
-     * responses that have already started. In other cases, an error page is more useful to the client.
+     * Returns whether to reset the client's stream when the endpoint resets its stream. True for gRPC calls, and once
+     * the response has started. Otherwise the client gets a more helpful error page.
      */
     @Override
     public boolean takesReset() {
@@ -333,8 +333,8 @@ final class H2ClientStream extends MultiplexedStream implements H2Stream {
     }
 
     /**
-     * Returns the buffer memory of this stream that the connection does not already count. This is the unused capacity
-     * of the stream's buffers, plus the buffers of its endpoint connection.
+     * Returns the unused capacity of this stream's buffers, plus the buffer memory of its endpoint connection. The
+     * client connection accounts for all other memory.
      */
     long extraBytes() {
         long unused = input.heldBytes() - input.size() + output.heldBytes() - output.queuedBytes();

@@ -28,9 +28,10 @@ import java.util.List;
 import java.util.function.LongSupplier;
 
 /**
- * Assembles Netty's HTTP/2 frame reader, HPACK decoder, stream states and flow control for one client or endpoint
- * connection. It avoids the per-frame allocations and socket writes of Netty's own handler. An {@link AbuseGuard}
- * checks each frame before it is decoded. Runs on the connection's event loop.
+ * The HTTP/2 codec of one connection. Built from Netty's low-level classes for framing, HPACK, stream state and flow
+ * control. We avoid Netty's high-level handler because it allocates and writes separately for every frame.
+ *
+ * <p>An {@link AbuseGuard} checks each frame before decoding. Runs on the connection's event loop.
  */
 final class H2Codec implements FrameInput.Frames {
     /** Receives events of the codec. */
@@ -52,7 +53,10 @@ final class H2Codec implements FrameInput.Frames {
         void beforeFields(int bytes);
     }
 
-    /** Largest number of CONTINUATION frames under 8 KiB in one field block (CVE-2024-27316). Normal peers send few or none. */
+    /**
+     * The maximum number of small (under 8 KiB) CONTINUATION frames per header block. This stops CONTINUATION floods
+     * (CVE-2024-27316).
+     */
     private static final int MAX_SMALL_CONTINUATIONS = 16;
 
     /** A placeholder for the output list that Netty's decoder requires but never uses. */
@@ -83,9 +87,9 @@ final class H2Codec implements FrameInput.Frames {
     private boolean closed;
 
     /**
-     * @param server whether the peer is a client
-     * @param fields decodes received field sections
-     * @param clock {@link System#nanoTime()} or a substitute
+     * @param server whether the proxy acts as the server on this connection
+     * @param fields decodes received headers and trailers
+     * @param clock a time source such as {@link System#nanoTime()}
      */
     H2Codec(
             ChannelHandlerContext ctx,
@@ -245,9 +249,9 @@ final class H2Codec implements FrameInput.Frames {
     }
 
     /**
-     * Returns whether a stream could send more data now, on top of the {@code queuedBytes} that it has already queued.
-     * Unlike Netty's {@code isWritable}, this ignores data queued on other streams, so that a stalled stream cannot
-     * block the others.
+     * Returns whether flow control leaves room for more data after the stream's queued bytes. Netty's {@code
+     * isWritable} is not used because it also counts other streams' queues. One stalled stream could then block the
+     * rest.
      */
     boolean canSend(Http2Stream stream, int queuedBytes) {
         return ctx.channel().isWritable()

@@ -29,8 +29,8 @@ abstract class H2Connection<S extends H2Stream> extends SweepableHandler impleme
     private boolean dirty;
 
     /**
-     * An upper estimate of how much the HPACK table has grown since the event loop last measured its memory. This
-     * amount has already been counted against the memory budget.
+     * An upper bound on how much the HPACK table has grown since memory use was last measured. This amount has been
+     * charged to the memory budget.
      */
     private int chargedTableBytes;
 
@@ -89,8 +89,8 @@ abstract class H2Connection<S extends H2Stream> extends SweepableHandler impleme
     abstract void settings();
 
     /**
-     * Enforces the memory budget before each field block, because a few bytes can expand to a large head and one read
-     * can contain hundreds of heads.
+     * Checks the memory budget before each header block is decoded. Checking once per read is not enough, because one
+     * read can hold hundreds of highly compressed blocks.
      */
     @Override
     public void beforeFields(int bytes) {
@@ -224,7 +224,10 @@ abstract class H2Connection<S extends H2Stream> extends SweepableHandler impleme
         }
     }
 
-    /** Sends what the streams have written in this turn. Then resumes streams that were waiting to write. */
+    /**
+     * Sends the data written during this iteration of the event loop, and then resumes the streams that are waiting to
+     * write.
+     */
     void flushTurn() {
         dirty = false;
         if (!isOpen()) {
@@ -255,7 +258,7 @@ abstract class H2Connection<S extends H2Stream> extends SweepableHandler impleme
         h2.hold(bytes);
     }
 
-    /** Like {@link #hold}, but for data received from the peer. */
+    /** Adjusts the count of buffered body bytes received from the peer. Pass a negative value to release bytes. */
     void holdInput(int bytes) {
         hold(bytes);
     }

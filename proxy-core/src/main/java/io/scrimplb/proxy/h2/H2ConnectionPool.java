@@ -15,9 +15,10 @@ final class H2ConnectionPool {
     private final Map<EndpointState, List<H2EndpointConnection>> byEndpoint = new IdentityHashMap<>();
 
     /**
-     * Opens a stream on a ready connection, or returns null if all are full. Even a connection that has been idle for a
-     * long time is safe to use. If the endpoint closes it at that moment, HTTP/2 reports which requests were not
-     * processed, so they can be retried.
+     * Opens a stream on an existing connection, or returns null if all connections are full.
+     *
+     * <p>Even a long-idle connection is safe to use. If the endpoint is just closing it, HTTP/2 tells us that the
+     * request can be retried.
      */
     @Nullable
     EndpointStream reuse(Endpoint endpoint, Exchange exchange) {

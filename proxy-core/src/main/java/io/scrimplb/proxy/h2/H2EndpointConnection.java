@@ -28,10 +28,13 @@ import org.slf4j.LoggerFactory;
 
 /**
  * An HTTP/2 connection to an endpoint, shared by the exchanges of one event loop. The first exchange starts as soon as
- * the connection is established. Further exchanges wait for the endpoint's SETTINGS, which contain its stream limit.
+ * the connection is established. Further exchanges wait until the endpoint's SETTINGS frame reveals the stream limit.
  *
  * <p>The connection closes on idle timeout, when the endpoint is removed or sends GOAWAY, or when TCP detects a dead
- * peer. It never sends PING, because gRPC servers close connections that do and busy servers respond late.
+ * peer.
+ *
+ * <p>PING frames are not used. A gRPC server may react to them by closing the connection, and a busy server answers
+ * them late.
  */
 final class H2EndpointConnection extends H2Connection<H2EndpointStream> {
     /**
@@ -40,16 +43,16 @@ final class H2EndpointConnection extends H2Connection<H2EndpointStream> {
     static final int MAX_STREAMS = 100;
 
     /**
-     * After the proxy has reset this many streams, it opens no more on this connection. Many clients share the
-     * connection, and the server could mistake their combined cancellations for a Rapid Reset attack and close it.
+     * The limit on stream resets. A connection that reaches the limit takes no new requests. Many clients share a
+     * connection, so the server could mistake their combined cancellations for a Rapid Reset attack.
      *
-     * <p>Netty servers allow 200 resets, which leaves room for resetting the streams that are still open.
+     * <p>Netty servers allow 200 resets. We stop at 100, because the open streams may yet be reset too.
      */
     private static final int MAX_RESETS = 100;
 
     /**
-     * The connection's receive window. It exceeds the sum of all stream windows, so stalled streams never block other
-     * streams. The sum is doubled because a window is only replenished once half of it is used.
+     * The connection's receive window. It must cover all stream windows together, so that stalled streams cannot block
+     * the others. The factor 2 is needed because the window is replenished only when it is half used.
      */
     private static final int CONNECTION_WINDOW_BYTES = 2 * MAX_STREAMS * WideningWindow.MAX_BYTES;
 
@@ -72,21 +75,21 @@ final class H2EndpointConnection extends H2Connection<H2EndpointStream> {
     private int resets;
 
     /**
-     * Whether the endpoint has sent nothing since the proxy sent it a request. {@link #askedNanos} holds the time of
-     * that request.
+     * True from when we send a request until the endpoint sends anything back. {@link #askedNanos} records when the
+     * silence began.
      */
     private boolean silent;
 
     private long askedNanos;
 
     /**
-     * Creates a connection. If the endpoint sends nothing for {@code timeout} after a request, new exchanges use
-     * another connection.
+     * Creates a connection.
      *
-     * @param timeout how long to wait for the endpoint's SETTINGS
+     * @param timeout how long to wait for the endpoint's SETTINGS frame. The same timeout is used to detect an
+     *     unresponsive connection, which then gets no new requests
      * @param secure whether the connection uses TLS
-     * @param single whether the connection serves only one exchange, as the PROXY protocol requires
-     * @param elsewhere receives the waiting exchanges that do not fit on this connection
+     * @param single whether to serve only one exchange, as required with the PROXY protocol
+     * @param elsewhere called for each waiting exchange that must move to another connection
      */
     H2EndpointConnection(
             H2Resources h2,
@@ -115,7 +118,8 @@ final class H2EndpointConnection extends H2Connection<H2EndpointStream> {
         if (closing || isOutdated() || (silent && h2().loop().now() - askedNanos > timeout.toNanos())) {
             return false;
         }
-        // Until SETTINGS arrive, assume the usual stream limit, so that additional connections are opened early enough.
+        // Until the SETTINGS frame arrives, estimate the stream limit. Requests beyond the estimate can then open
+        // another connection without waiting.
         return settingsReceived
                 ? takesStream()
                 : waiting.count() + (served() ? 1 : 0) < pool.expectedStreams(endpoint.state());
@@ -125,14 +129,17 @@ final class H2EndpointConnection extends H2Connection<H2EndpointStream> {
         return settingsReceived && endpoint.state().health().outdates(beganNanos);
     }
 
-    /** Returns the stream limit of a ready connection. It is at least 1, so that the connection is usable. */
+    /**
+     * Returns the maximum number of concurrent streams, which is at least 1. Meaningful only once the connection is
+     * ready.
+     */
     int maxStreams() {
         return Math.max(1, Math.min(MAX_STREAMS, codec().connection().local().maxActiveStreams()));
     }
 
     /**
-     * Returns whether the connection accepts a new stream. The socket must be writable, because heads are not
-     * flow-controlled and would otherwise pile up.
+     * Returns whether the connection accepts a new stream. The socket must be writable. Otherwise HEADERS frames would
+     * pile up, because flow control does not limit them.
      */
     boolean takesStream() {
         return mayOpen() && context().channel().isWritable();
@@ -202,8 +209,8 @@ final class H2EndpointConnection extends H2Connection<H2EndpointStream> {
     }
 
     /**
-     * Tells the stream's exchange that the stream could not be opened. This happens in a later task, because the
-     * exchange is still inside its call to {@code send}.
+     * Reports that a stream could not be opened. The report is deferred to a later task, because the stream's exchange
+     * is still in the middle of calling {@code send}.
      */
     void loseLater(H2EndpointStream stream) {
         h2().loop().executor().execute(() -> stream.lost(true));
@@ -314,10 +321,10 @@ final class H2EndpointConnection extends H2Connection<H2EndpointStream> {
     public void sent(int bytes) {}
 
     /**
-     * Returns the heap used by an idle connection, or 0 while streams are open.
+     * Returns the connection's heap usage, or 0 while streams are open.
      *
-     * <p>A busy connection's memory is charged to its exchanges instead. This keeps it from being closed to free
-     * memory, which would abort the requests of several clients.
+     * <p>A busy connection's memory is attributed to its individual exchanges. Otherwise a memory shortage could close
+     * the whole connection and abort several clients' requests.
      */
     @Override
     public long heapBytes() {

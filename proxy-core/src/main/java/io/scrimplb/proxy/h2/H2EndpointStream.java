@@ -17,7 +17,7 @@ import io.scrimplb.proxy.transport.Footprint;
 import io.scrimplb.proxy.transport.HostSilence;
 import org.jspecify.annotations.Nullable;
 
-/** One stream of a connection to an endpoint: a request and its response, for one exchange. */
+/** An HTTP/2 stream to an endpoint. It carries one request and its response. */
 final class H2EndpointStream implements EndpointStream, H2Stream {
     private final H2EndpointConnection connection;
     private final boolean reused;

@@ -13,32 +13,32 @@ public final class H2Limits {
     public static final int MAX_STREAMS = 128;
 
     /**
-     * Stream limit for a client that has recently exhausted the memory budget. It matches a browser's concurrency over
-     * HTTP/1.1.
+     * Stream limit for a client that has recently exhausted the memory budget. Browsers use the same limit for parallel
+     * HTTP/1.1 requests.
      */
     public static final int THROTTLED_STREAMS = 6;
 
-    /**
-     * Initial receive window of a stream, which is similar to that of nginx and HAProxy. See {@link ClientDistance}.
-     */
+    /** Initial receive window of a stream. HAProxy and nginx use similar sizes. See {@link ClientDistance}. */
     public static final int STREAM_WINDOW_BYTES = 67 * 1024;
 
     /**
-     * Receive window of a connection, large enough that one stalled stream uses only a small part. See {@link
-     * H2Resources#hasSpareMemory}. HTTP/3 needs a larger window.
+     * Receive window of an HTTP/2 connection. It is much larger than a stream's window, so that one stalled stream
+     * cannot block the others. See {@link H2Resources#hasSpareMemory}.
      */
     public static final int CONNECTION_WINDOW_BYTES = 512 * 1024;
 
     /**
-     * Amount of request data that a connection may always buffer, even when memory is low. It matches the limit for
-     * HTTP/1.1.
+     * The request buffer that every connection is guaranteed, even when memory is low. An HTTP/1.1 connection gets the
+     * same amount.
      */
     static final int FAIR_BYTES = 64 * 1024;
 
     /**
-     * The proxy stops reading from a client once about this many bytes are waiting to be sent to it (measured above the
-     * channel's low water mark). This stops a client that keeps sending requests or PINGs without reading the replies.
-     * Ordinary downloads never reach the limit, because body data is paused earlier.
+     * How far a client's unsent output may exceed the channel's low water mark. Beyond this limit, the proxy stops
+     * reading from the client.
+     *
+     * <p>This protects against clients that send requests or PINGs but never read the replies. Ordinary downloads stay
+     * below the limit.
      */
     static final int MAX_UNSENT_BYTES = 256 * 1024;
 

@@ -13,14 +13,14 @@ import java.util.List;
  */
 public final class H2Resources {
     /**
-     * Uploads are throttled once buffered body data uses a quarter of direct memory. This is well below the {@link
-     * MemoryBudget}, at which connections are closed.
+     * Uploads are throttled when buffered bodies fill a quarter of direct memory. Throttling early helps to avoid
+     * running out of memory, which would force the proxy to close connections.
      */
     private static final int MEMORY_PART = 4;
 
     /**
-     * Flow-control windows are enlarged only while less than half of the event loop's budget for buffered body data is
-     * in use. A larger window lets the peer send more data, which the proxy may have to buffer.
+     * Flow-control windows stop growing when the event loop has used half of its buffer memory. Larger windows would
+     * let peers send even more data.
      */
     private static final int EASY_PART = 2;
 
@@ -140,17 +140,17 @@ public final class H2Resources {
     }
 
     /**
-     * Reserves memory for enlarging a stream's flow-control window. Windows that are already large may use only half of
-     * the memory set aside for this, so that small windows can still grow.
+     * Reserves memory for enlarging a stream's flow-control window. Large windows may use only half of the reservable
+     * memory, so that small windows can still grow.
      *
      * @param bytes the amount requested
-     * @param extra whether the window has already reached {@code WideningWindow.USUAL_BYTES}
+     * @param extra whether the window is already large (at least {@code WideningWindow.USUAL_BYTES})
      * @return the amount granted, which must later be passed to {@link #takeBack}
      */
     int lend(int bytes, boolean extra) {
         long lendable = budgetBytes / EASY_PART / (extra ? 2 : 1);
-        // Subtract buffered data as well as reservations, because a stream may still hold data after its window has
-        // shrunk and released its reservation.
+        // Subtract buffered data as well as reserved memory. A stream may still hold data after releasing its
+        // reservation.
         int given = (int) Math.max(0, Math.min(bytes, lendable - givenBytes - heldBytes));
         givenBytes += given;
         return given;

@@ -8,7 +8,7 @@ interface H2Stream {
     /**
      * Handles a DATA frame.
      *
-     * @return the number of data and padding bytes consumed, which are returned to the flow-control window
+     * @return the number of bytes consumed, including padding. The flow-control window is credited with this amount
      */
     int data(ByteBuf data, int padding, boolean endsStream) throws Http2Exception;
 

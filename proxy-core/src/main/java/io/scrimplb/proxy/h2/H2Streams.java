@@ -21,18 +21,18 @@ final class H2Streams<S extends H2Stream> {
         this.key = connection.newKey();
     }
 
-    /** Attaches our object to Netty's stream. */
+    /** Attaches the proxy's stream object to the corresponding Netty stream. */
     void put(Http2Stream stream, S standing) {
         stream.setProperty(key, standing);
     }
 
-    /** Returns our object for a stream, or null. */
+    /** Returns the proxy's stream object for a Netty stream, or null if there is none. */
     @Nullable
     S of(@Nullable Http2Stream stream) {
         return stream == null ? null : stream.getProperty(key);
     }
 
-    /** Returns our object for a stream id, or null. */
+    /** Returns the proxy's stream object with the given id, or null if there is none. */
     @Nullable
     S of(int streamId) {
         return of(connection.stream(streamId));
@@ -60,7 +60,7 @@ final class H2Streams<S extends H2Stream> {
         anyBlocked = true;
     }
 
-    /** Resumes the streams that wait to write, after the connection has sent what it could. */
+    /** Resumes the streams that are blocked on writing. Called after the connection has sent data. */
     void resume() {
         if (anyBlocked) {
             anyBlocked = false;

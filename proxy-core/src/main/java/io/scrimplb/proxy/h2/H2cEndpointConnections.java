@@ -11,8 +11,8 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Connects one event loop to endpoints that speak HTTP/2 in clear text (RFC 9113, 3.3). Exchanges share connections; a new one
- * is made only when the others are full. Created and used on that loop only.
+ * Manages one event loop's cleartext HTTP/2 connections to endpoints (RFC 9113, 3.3). Requests share connections, and a
+ * new connection is opened when the existing ones are full. Must be created and used on the event loop.
  */
 public final class H2cEndpointConnections implements Exchange.Connector {
     private final EventLoops loops;
@@ -41,7 +41,10 @@ public final class H2cEndpointConnections implements Exchange.Connector {
         return waiting;
     }
 
-    /** Queues an exchange on a pending shared connection, or opens a new connection if none has room. */
+    /**
+     * Makes an exchange wait for a shared connection that is being opened. If no such connection has room, opens
+     * another.
+     */
     private void await(Endpoint endpoint, Duration timeout, WaitingExchange waiting) {
         if (!pool.join(endpoint, waiting)) {
             connect(endpoint, timeout, false, null, waiting);

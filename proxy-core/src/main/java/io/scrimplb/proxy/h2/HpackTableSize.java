@@ -7,12 +7,14 @@ import java.lang.reflect.Method;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Measures the heap used by an HPACK decoder's dynamic table (RFC 7541, 4). A browser uses a few kilobytes, but a peer
- * that sends tiny entries can occupy 18 KB with only 500 bytes. Netty has no public API for this, so reflection is
- * used. If that fails, every table is assumed to be full.
+ * Measures the heap used by an HPACK decoder's dynamic table (RFC 7541, 4). A malicious peer can make the table use 18
+ * KB by sending just 500 bytes.
+ *
+ * <p>The table is read by reflection, because Netty has no API for it. If reflection fails, the table is assumed to be
+ * full.
  */
 final class HpackTableSize {
-    /** HPACK counts an entry as its name, its value and this overhead (4.1). */
+    /** The fixed overhead that HPACK adds to the size of each table entry (RFC 7541, 4.1). */
     private static final int COUNTED_OVERHEAD_BYTES = 32;
 
     /** Heap used by an entry's five Java objects, beyond the size that HPACK counts. */

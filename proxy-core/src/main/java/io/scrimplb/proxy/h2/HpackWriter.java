@@ -109,7 +109,7 @@ final class HpackWriter implements ResponseFields.Sink {
         return line(b, at, colon, this);
     }
 
-    /** Passes the field in a header line to a sink, and returns the index of the next line. */
+    /** Parses one header line and passes its name and value to {@code out}. Returns the offset of the next line. */
     static int line(byte[] b, int at, int colon, ResponseFields.Sink out) {
         int lineEnd = until(b, colon, '\r');
         int from = valueStart(b, colon);
@@ -178,8 +178,8 @@ final class HpackWriter implements ResponseFields.Sink {
     }
 
     /**
-     * Writes an HPACK integer (RFC 7541, 5.1). The flag bits of the first byte, which lie outside {@code mask}, are
-     * left at 0. This selects no indexing and no Huffman coding.
+     * Writes an HPACK integer (RFC 7541, 5.1). In the first byte, the bits outside {@code mask} are flags. All flags
+     * are written as 0, which turns off indexing and Huffman coding.
      */
     private void integer(int mask, int value) {
         if (value < mask) {

@@ -82,7 +82,7 @@ final class Http1HeadWriter {
         };
     }
 
-    /** Joins the {@code cookie} fields to one, as HTTP/1.1 requires (RFC 9113, 8.2.3). */
+    /** Combines all {@code cookie} fields into a single header, as HTTP/1.1 requires (RFC 9113, 8.2.3). */
     private void joinCrumbs(FieldSection in) {
         boolean first = true;
         for (int i = 0; i < in.count; i++) {

@@ -61,8 +61,8 @@ public abstract class MultiplexedStream implements ClientStream {
     private final StallTimer finish = new StallTimer();
 
     /**
-     * Detects a client that is too slow to read the data still buffered after the exchange has ended. Created on first
-     * use.
+     * Checks that the client reads the remaining buffered data fast enough after the exchange has ended. Created on
+     * first use.
      */
     private @Nullable MinimumRate rate;
 
@@ -91,7 +91,10 @@ public abstract class MultiplexedStream implements ClientStream {
 
     // ---- The request
 
-    /** Parses a head that the {@link RequestTranslator} has converted. If it is invalid, refuses the request and returns null. */
+    /**
+     * Parses a request head in the HTTP/1.1 form produced by {@link RequestTranslator}. For an invalid head, sends an
+     * error reply and returns null.
+     */
     protected final @Nullable RequestHead parse(byte[] form, int length) {
         RequestHead head = resources.exchanges().requestHead();
         LocalReply refusal = head.parse(form, length, snapshot().limits());
@@ -104,7 +107,7 @@ public abstract class MultiplexedStream implements ClientStream {
         return head;
     }
 
-    /** Answers and records a request that is refused before its head has been parsed. */
+    /** Rejects a request without parsing its head. Sends the error reply and logs the request. */
     protected final void refuse(LocalReply reply) {
         refuse(reply, false, true);
     }

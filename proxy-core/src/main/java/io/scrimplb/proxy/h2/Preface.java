@@ -9,7 +9,7 @@ final class Preface {
     /** Must not be modified. */
     static final byte[] BYTES = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(US_ASCII);
 
-    /** Length of the part of the preface that looks like an HTTP/1.1 request head. */
+    /** The first 18 bytes of the HTTP/2 preface look like an HTTP/1.1 request head. */
     static final int HEAD_BYTES = 18;
 
     private int count;

@@ -38,12 +38,12 @@ public final class RequestTranslator {
     private @Nullable LocalReply refusal;
 
     /**
-     * Converts a request head. If it is well-formed, {@link #refusal} indicates whether it is accepted.
+     * Converts a request head. A well-formed request may still be rejected, so check {@link #refusal} afterwards.
      *
      * @param secure whether the connection uses TLS
      * @param endsStream whether the request has no body
-     * @return null if the head is well-formed, otherwise a constant error message, in which case the stream must be
-     *     reset (RFC 9113, 8.1.1)
+     * @return null if the head is well-formed, or else a constant error message. After an error, the caller must reset
+     *     the stream (RFC 9113, 8.1.1)
      */
     public @Nullable String translate(FieldSection in, boolean secure, boolean endsStream) {
         Arrays.fill(pseudo, ABSENT);

@@ -38,7 +38,8 @@ final class ResponseEncoder {
     EncodedFields trailer(byte[] lines) {
         out.begin();
         ResponseFields.trailer(lines, out);
-        // Copy the trailers out of the shared buffer, which may be reused while they are queued behind body data.
+        // The trailers may have to wait behind body data. Copy them, because the shared buffer could be overwritten in
+        // the meantime.
         byte[] own = out.toBytes();
         return new EncodedFields(own, own.length, false);
     }

@@ -20,11 +20,11 @@ final class ResponseTranslator {
     private final HeadBuffer form = new HeadBuffer();
 
     /**
-     * Reads a response head into {@code head}.
+     * Validates HTTP/2 response headers and stores them in {@code head}.
      *
-     * @param answersHead whether this is the response to a HEAD request
-     * @param endsStream whether the response ends with its head
-     * @return null if the head is valid, else the fault as a constant text
+     * @param answersHead whether the request method was HEAD
+     * @param endsStream whether the headers had the END_STREAM flag
+     * @return a constant error message, or null on success
      */
     @Nullable
     String translate(FieldSection in, ResponseHead head, boolean answersHead, boolean endsStream) {

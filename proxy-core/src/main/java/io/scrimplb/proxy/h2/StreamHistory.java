@@ -1,9 +1,10 @@
 package io.scrimplb.proxy.h2;
 
 /**
- * Tracks which recent streams the peer opened, and which of them were reset locally. This is needed to judge a HEADERS
- * frame on a closed stream. The frame is harmless if the peer sent it before receiving our RST_STREAM. Otherwise it is
- * a connection error (RFC 9113, 5.1 and 5.1.1). Not thread-safe.
+ * Remembers which recent streams the peer opened and which streams we reset. Not thread-safe.
+ *
+ * <p>A HEADERS frame on a closed stream is normally a connection error (RFC 9113, 5.1 and 5.1.1). It must be tolerated
+ * if we reset the stream, because the peer may not have received our RST_STREAM yet.
  */
 final class StreamHistory {
     /** Number of streams tracked. This is a power of two that exceeds the concurrent stream limit. */

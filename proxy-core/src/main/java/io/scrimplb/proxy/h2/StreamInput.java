@@ -13,8 +13,8 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Receives the body and trailer of one stream, and checks the body against its declared length. Data is buffered until
- * the other side of the exchange can accept it. The peer may send more only after that data has been consumed.
+ * Receives one stream's body and trailers, and verifies the content length. Data is buffered until it can be forwarded.
+ * Flow control holds back the sender in the meantime.
  */
 final class StreamInput {
     /**
@@ -31,8 +31,8 @@ final class StreamInput {
     private ByteBuf held = Unpooled.EMPTY_BUFFER;
 
     /**
-     * How many bytes were added to the connection's flow-control window so that this stream's buffered data does not
-     * block other streams.
+     * The extra bytes added to the connection's flow-control window for this stream. Without them, this stream's
+     * buffered data could fill the window and block other streams.
      */
     private int lentBytes;
 
@@ -45,8 +45,8 @@ final class StreamInput {
     /**
      * Creates the input side of a stream.
      *
-     * <p>Buffered data of a stalled stream uses up the connection's flow-control window and could block other streams.
-     * For clients, that window is therefore enlarged by the buffered amount, as long as memory is plentiful.
+     * <p>A stalled stream could fill the connection's flow-control window and block other streams. On client
+     * connections, this class enlarges the window to compensate, if memory allows.
      *
      * @param client whether the peer is a client
      */

@@ -187,8 +187,8 @@ final class StreamLifecycle implements Http2LifecycleManager {
             return;
         }
         if (fault.error() == Http2Error.REFUSED_STREAM) {
-            // Treat a refused stream more leniently than a reset, by counting it only as a useless frame. A client may
-            // exceed the stream limit in good faith before it has read our SETTINGS.
+            // Apply only the mild penalty for a useless frame. The client may have exceeded the stream limit
+            // innocently, before reading our SETTINGS.
             guard.useless(1, clock.getAsLong());
         } else {
             guard.reset(clock.getAsLong());

@@ -23,8 +23,8 @@ final class StreamOutput {
     private @Nullable ArrayDeque<Integer> copies;
 
     /**
-     * Number of bytes already sent from the oldest queued buffer. Their memory is not freed until the whole buffer has
-     * been sent.
+     * How many bytes of the oldest queued buffer have been sent. These bytes still occupy memory until the whole buffer
+     * is sent.
      */
     private int sentOfOldest;
 
@@ -74,7 +74,8 @@ final class StreamOutput {
         bytesOut += size + FrameInput.HEADER_BYTES;
         H2Codec codec = connection.codec();
         codec.guard().forwarded();
-        // Send other streams' queued data first, since that reduces the window available to this stream.
+        // Send the other streams' queued data first. Only then do we know how much of the window is left for this
+        // stream.
         codec.sendPending();
         ByteBuf own = size > 0 && (queuedBytes > 0 || size > codec.room(stream)) ? copyToWait(part) : part;
         queuedBytes += size;
@@ -84,7 +85,10 @@ final class StreamOutput {
         codec.sendPending();
     }
 
-    /** Copies and releases {@code part}, so that queued data does not retain the loop's shared read buffer. */
+    /**
+     * Returns a copy of {@code part} for queueing, and releases the original. Queueing the original would tie up the
+     * loop's shared read buffer.
+     */
     private ByteBuf copyToWait(ByteBuf part) {
         int size = part.readableBytes();
         try {
@@ -147,9 +151,10 @@ final class StreamOutput {
     }
 
     /**
-     * Returns a value that changes whenever sending makes progress, for detecting a stalled stream. While this stream's
-     * flow-control window is open, progress by other streams counts too, because this stream is only waiting for its
-     * turn on the socket.
+     * Returns a progress counter for detecting a stalled stream.
+     *
+     * <p>If flow control allows sending, the stream may just be queued behind other streams. Any progress on the
+     * connection then counts as progress for this stream.
      */
     long pendingMark() {
         boolean waitsForSocket = connection.codec().hasWindow(stream);

@@ -26,8 +26,10 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Connects one event loop to endpoints that use TLS. Speaks HTTP/2 if the endpoint agrees to it by ALPN (RFC 9113, 3.2), else
- * HTTP/1.1. Until that is known, further exchanges wait for the first connection. Created and used on that loop only.
+ * Opens TLS connections to endpoints. Each event loop has its own instance, which is confined to that loop.
+ *
+ * <p>ALPN decides between HTTP/2 and HTTP/1.1 (RFC 9113, 3.2). During the first handshake with an endpoint, other
+ * requests wait, because they can share the connection if it uses HTTP/2.
  */
 public final class TlsEndpointConnections implements Exchange.Connector {
     private final EventLoops loops;
@@ -36,8 +38,8 @@ public final class TlsEndpointConnections implements Exchange.Connector {
     private final H2ConnectionPool pool = new H2ConnectionPool();
 
     /**
-     * For each endpoint, a connection that is still being set up and may turn out to support HTTP/2. New requests wait
-     * for it instead of opening their own connections.
+     * The TLS handshake in progress with each endpoint. New requests wait for the handshake, because they can share the
+     * connection if it negotiates HTTP/2.
      */
     private final Map<EndpointState, AlpnHandler> undecided = new IdentityHashMap<>();
 
@@ -80,7 +82,7 @@ public final class TlsEndpointConnections implements Exchange.Connector {
         return exchange.facts().upgrades() || exchange.facts().logsIn();
     }
 
-    /** Queues an exchange on a pending connection, or opens a new connection if none has room. */
+    /** Makes an exchange wait for a connection that is being opened. If no such connection has room, opens another. */
     private void await(EndpointTls tls, Endpoint endpoint, Duration timeout, WaitingExchange waiting) {
         if (pool.join(endpoint, waiting)) {
             return;
@@ -91,8 +93,8 @@ public final class TlsEndpointConnections implements Exchange.Connector {
         }
         AlpnHandler created = new AlpnHandler(tls, endpoint, timeout, false, waiting);
         if (!endpoint.state().http1Only()) {
-            // Let later requests wait for this new connection. If the map already has a connection to the endpoint,
-            // that one is full and can be replaced.
+            // Let later requests wait for the new connection. Any connection already in the map is full, so it can be
+            // replaced.
             undecided.put(endpoint.state(), created);
         }
         connect(created, null);
@@ -171,8 +173,8 @@ public final class TlsEndpointConnections implements Exchange.Connector {
                 waiting.removeIf(WaitingExchange::abandoned);
                 Exchange first = waiting.isEmpty() ? null : waiting.remove(0).take();
                 if (first == null && single) {
-                    // Close the connection. Its PROXY header names a client that has disconnected, so no other client
-                    // can use it.
+                    // This connection's PROXY header ties it to one client, and that client has gone. Nobody else can
+                    // use the connection, so close it.
                     ctx.close();
                     return;
                 }

@@ -55,7 +55,7 @@ final class WaitingExchange implements PendingConnection {
         private final Consumer<WaitingExchange> elsewhere;
         private List<WaitingExchange> waiting = new ArrayList<>();
 
-        /** @param elsewhere receives the exchanges that do not fit on the connection */
+        /** @param elsewhere moves an exchange to another connection when this connection has no free stream */
         Queue(Consumer<WaitingExchange> elsewhere) {
             this.elsewhere = elsewhere;
         }
@@ -79,8 +79,8 @@ final class WaitingExchange implements PendingConnection {
         }
 
         /**
-         * Starts the waiting exchanges on a connection that has just become ready. Those that do not fit move to
-         * another connection. They fail if the endpoint allows no streams at all.
+         * Starts the waiting exchanges on a connection that has just become ready. Exchanges beyond the stream limit
+         * move to another connection. If the endpoint allows no streams at all, every exchange fails.
          */
         void beginAll(H2EndpointConnection on) {
             for (WaitingExchange next : takeAll()) {

@@ -12,9 +12,9 @@ import java.util.Base64;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * Generates the {@code Sec-WebSocket-Key} header of a WebSocket handshake and checks the {@code Sec-WebSocket-Accept}
- * reply (RFC 6455, 4.1 and 4.2.2). HTTP/2 uses neither header, but an HTTP/1.1 endpoint requires both. The key only
- * serves to prove that the endpoint speaks WebSocket, so it need not be secret.
+ * Generates {@code Sec-WebSocket-Key} and verifies {@code Sec-WebSocket-Accept} (RFC 6455, 4.1 and 4.2.2). HTTP/2
+ * clients do not use these headers, so the proxy handles them when the endpoint speaks HTTP/1.1. The key need not be
+ * secret.
  */
 final class WebSocketKey {
     static final String ACCEPT_FIELD = "sec-websocket-accept";

@@ -13,9 +13,8 @@ final class WideningWindow {
     static final int ENDPOINT_BYTES = 16 * 1024;
 
     /**
-     * A window size that is enough for most transfers: 40 Mbit/s at a 50 ms round trip. When memory is limited, windows
-     * below this size are enlarged in preference to larger ones. A window for an endpoint's response never shrinks back
-     * below this size.
+     * The standard window size, enough for 40 Mbit/s at a 50 ms round trip. When memory is short, smaller windows get
+     * to grow first. For responses from endpoints, a larger window never shrinks below this size.
      */
     static final int USUAL_BYTES = 256 * 1024;
 
@@ -30,9 +29,10 @@ final class WideningWindow {
     private boolean closed;
 
     /**
-     * Creates the window for a stream. On a client connection, the connection's window grows and shrinks along with it.
+     * Creates a stream's flow-control window.
      *
-     * @param client whether the sender is a client
+     * @param client whether the sender is a client. If so, resizing the stream's window also resizes the connection's
+     *     window
      */
     WideningWindow(H2Connection<?> connection, Http2Stream stream, boolean client) {
         this.connection = connection;
@@ -42,10 +42,10 @@ final class WideningWindow {
     }
 
     /**
-     * Grows or shrinks the window by the number of bytes received. A growing window therefore doubles each time it is
-     * used up.
+     * Grows or shrinks the window by the number of bytes just received. A growing window doubles with each full window
+     * of data.
      *
-     * @param shrinks whether the window is too large, for example because earlier data is still buffered
+     * @param shrinks true to shrink the window, for example because earlier data is still buffered
      * @param rest an upper bound on the number of bytes still expected
      */
     void received(int bytes, boolean shrinks, long rest) {

@@ -1,6 +1,6 @@
 /**
- * HTTP/2 (RFC 9113) with clients and endpoints. Netty decodes the frames and keeps the state of streams. Heads are converted to
- * HTTP/1.1 form, so that one parser checks all requests and responses.
+ * HTTP/2 (RFC 9113) connections to clients and endpoints. Netty decodes frames and tracks stream state. Headers are
+ * converted to HTTP/1.1 form, so that the same parser validates all HTTP versions.
  */
 @NullMarked
 package io.scrimplb.proxy.h2;

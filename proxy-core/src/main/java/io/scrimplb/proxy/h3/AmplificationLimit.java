@@ -6,19 +6,19 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * Limits how much a socket sends to an unvalidated address (RFC 9000, 8). Runs on the socket's event loop.
+ * Limits how much data is sent to an unvalidated address (RFC 9000, 8). Runs on the socket's event loop.
  *
- * <p>The quiche library has the same limit, but Netty chooses the destination. It sends to the source of the latest
- * datagram that carries the connection's ID, even one that cannot be decrypted. Without this class, a client could
- * forge that source and redirect its download to a victim.
+ * <p>The QUIC library's own limit is not enough, because Netty chooses the destination address. Netty always replies to
+ * the sender of the latest datagram, even an invalid datagram. A client could thus redirect its download to a victim by
+ * forging a source address.
  */
 final class AmplificationLimit {
-    /** Number of bytes that may be sent to an unvalidated address per byte received from it. */
+    /** Maximum ratio of bytes sent to bytes received for an address that has not been validated. */
     static final int FACTOR = 3;
 
     /**
-     * Maximum number of unvalidated addresses tracked. Beyond this, the oldest address is forgotten, and nothing more
-     * is sent to it until it sends again.
+     * Maximum number of unvalidated addresses to track. At the limit, the oldest address is evicted and loses its send
+     * allowance.
      */
     static final int MAX_UNPROVED = 256;
 
@@ -28,8 +28,8 @@ final class AmplificationLimit {
     private final Map<InetAddress, Long> credit = new LinkedHashMap<>();
 
     /**
-     * For each new address of a migrating client, a callback that asks quiche whether the address has been validated
-     * yet.
+     * Callbacks that ask the quiche library whether an address has been validated yet. A callback is registered when a
+     * client moves to a new address.
      */
     private final Map<InetAddress, Runnable> checks = new HashMap<>();
 
@@ -54,8 +54,8 @@ final class AmplificationLimit {
     }
 
     /**
-     * Checks whether the latest datagram has validated its sender's address, by running the callback registered for
-     * that address. Call this after quiche has processed the datagram.
+     * Checks whether a sender's address has just become validated. Call this after the QUIC library has processed a
+     * datagram from the sender.
      */
     void check(InetAddress sender) {
         Runnable check = checks.get(sender);
@@ -74,8 +74,8 @@ final class AmplificationLimit {
     }
 
     /**
-     * Returns whether {@code bytes} bytes may be sent to an address. If the address is not validated yet, the permitted
-     * bytes are deducted from its allowance.
+     * Tries to deduct {@code bytes} from an address's send allowance, and returns whether the data may be sent. A
+     * validated address has no limit.
      */
     boolean take(InetAddress to, int bytes) {
         if (proved.containsKey(to)) {

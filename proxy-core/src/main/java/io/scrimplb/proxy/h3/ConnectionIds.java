@@ -85,8 +85,8 @@ final class ConnectionIds implements QuicConnectionIdGenerator, QuicTokenHandler
     }
 
     /**
-     * Sets the sender of the datagram that is about to be processed. The address goes into the generated connection
-     * IDs, so that a client cannot find out which IDs another address would get.
+     * Records who sent the datagram that is about to be processed. Connection IDs depend on this address, so a client
+     * cannot predict other clients' IDs.
      */
     void reading(InetAddress sender) {
         client = sender;
@@ -102,8 +102,8 @@ final class ConnectionIds implements QuicConnectionIdGenerator, QuicTokenHandler
     }
 
     private ByteBuffer firstOwn(ByteBuffer firstId) {
-        // Derive different IDs for a Retry packet and for a new connection. One of a client's first datagrams may start
-        // a connection while another triggers a Retry, and with the same ID the two attempts would collide.
+        // Of a client's initial datagrams, one may open a connection while another triggers a Retry. Use different IDs
+        // for these two purposes, to avoid a collision.
         mac.update(retrying ? FOR_RETRY_ID : FOR_ID);
         mac.update(ByteBuffer.allocate(1).put((byte) client.getAddress().length).flip());
         mac.update(client.getAddress());

@@ -21,8 +21,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Batches the packets written by a socket's QUIC connections, which flush after every packet. It sends many packets per
- * system call, and uses UDP segmentation offload where available. Runs on the socket's event loop.
+ * Batches the outgoing packets of a QUIC socket, which would otherwise be flushed one by one. Each system call sends
+ * many packets, using UDP segmentation offload where available. Runs on the socket's event loop.
  */
 final class DatagramOutput extends ChannelOutboundHandlerAdapter implements SegmentedDatagramPacketAllocator {
     /**
@@ -31,7 +31,9 @@ final class DatagramOutput extends ChannelOutboundHandlerAdapter implements Segm
      */
     static final int MAX_UNSENT_BYTES = 512 * 1024;
 
-    /** Batch size at which packets are sent without waiting for the end of the loop iteration. */
+    /**
+     * Packets are normally sent at the end of the loop iteration. They are sent earlier if the batch reaches this size.
+     */
     private static final int BATCH_BYTES = 32 * 1024;
 
     private static final int MAX_SEGMENTS = 16;
@@ -72,13 +74,13 @@ final class DatagramOutput extends ChannelOutboundHandlerAdapter implements Segm
     public void write(ChannelHandlerContext ctx, Object message, ChannelPromise promise) {
         DatagramPacket packet = (DatagramPacket) message;
         int size = packet.content().readableBytes();
-        // Apply the amplification limit, except to handshake packets (long header). There are few of those, and quiche
-        // already limits them.
+        // Apply the amplification limit. Handshake packets (long header) are exempt, because quiche already limits
+        // them.
         boolean allowed = size == 0
                 || QuicSocket.hasLongHeader(packet.content())
                 || limit.take(packet.recipient().getAddress(), size);
-        // Drop the datagram if it is over the limit, the socket is congested, or it is empty. An empty datagram is only
-        // a marker that Netty writes on close to learn when earlier datagrams have been sent.
+        // Drop the datagram if the anti-amplification limit is exceeded or the socket is congested. Drop empty
+        // datagrams too: they are just flush markers that Netty writes when closing.
         if (size == 0 || !allowed || !ctx.channel().isWritable()) {
             ReferenceCountUtil.release(message);
             promise.trySuccess();

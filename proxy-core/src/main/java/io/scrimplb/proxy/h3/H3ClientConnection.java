@@ -50,21 +50,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A client's QUIC connection, including its handshake. Each request is a stream. The connection closes on idle timeout,
- * when its listener closes, or on a protocol violation. Runs on the event loop of its socket.
+ * A client's QUIC connection, including its handshake. Each request is a stream. An idle timeout, a protocol violation
+ * or closing the listener ends the connection. Runs on the event loop of its socket.
  *
- * <p>The client is always identified by the address validated in the handshake. If it migrates, it is asked to open a
- * new connection for further requests, so that {@code allow}, bans and limits see the new address.
+ * <p>If the client's address changes, the client is asked to reconnect. This is necessary because access rules, bans
+ * and limits keep using the address from the handshake.
  */
 final class H3ClientConnection extends SweepableHandler
         implements MultiplexedStream.Connection, NativeMemoryGuard.Suspect {
     /**
-     * Maximum number of unidirectional streams over a connection's lifetime. A client needs three, and Netty retains
-     * all of them.
+     * The maximum number of unidirectional streams over a connection's lifetime. A limit is needed because Netty keeps
+     * every such stream in memory. A normal client opens three.
      */
     static final int MAX_UNIDIRECTIONAL_STREAMS = 16;
 
-    /** Maximum number of client addresses and ports that quiche tracks. It ignores packets from additional paths. */
+    /**
+     * The maximum number of network paths (client address and port) that quiche tracks per connection. Packets from
+     * further paths are ignored.
+     */
     static final int MAX_PATHS = 16;
 
     /**
@@ -74,8 +77,8 @@ final class H3ClientConnection extends SweepableHandler
     static final int MAX_HANDSHAKE_BYTES = 24 * 1024;
 
     /**
-     * Number of address changes after which a client is asked to reconnect. It is half the number of addresses that
-     * quiche can track, so the client can still change its address while its remaining requests finish.
+     * How many times a client may change its address before it is asked to reconnect. The value is well below {@code
+     * MAX_PATHS}, because the address may change again while the last requests finish.
      */
     private static final int MAX_MOVES = MAX_PATHS / 2;
 
@@ -83,8 +86,8 @@ final class H3ClientConnection extends SweepableHandler
     private static final int ENDED_STREAM_BYTES = 16;
 
     /**
-     * An oversized request head is answered with 431 as long as it is within this multiple of the head size limit, as
-     * with HTTP/2. An even larger head closes the connection.
+     * The hard limit on a request head, as a multiple of the configured limit. Exceeding only the configured limit
+     * results in status 431. Exceeding the hard limit closes the connection.
      */
     private static final int HEAD_FACTOR = 2;
 
@@ -92,8 +95,8 @@ final class H3ClientConnection extends SweepableHandler
     private static final int FIELD_BYTES = 32;
 
     /**
-     * Interval between keep-alive frames while a request is in progress. A request can go without traffic for longer
-     * than the idle timeout of a client or NAT. Browsers give up after 30 s.
+     * Interval between keep-alive frames while a request is in progress. Without these frames, a client or NAT could
+     * drop the connection as idle during a slow request. Browsers do so after 30 s.
      */
     private static final long KEEP_ALIVE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
@@ -149,9 +152,8 @@ final class H3ClientConnection extends SweepableHandler
     private long updatedNanos;
 
     /**
-     * The number of streams that got a response, minus the number that the client abandoned. A positive value marks
-     * this connection as well-behaved, so it stays open even if other connections from the same address abandon too
-     * many streams.
+     * The number of answered streams minus the number of abandoned streams. The proxy closes the connections of a
+     * client that abandons too many streams. A positive value exempts this connection.
      */
     private long usefulness;
 
@@ -223,8 +225,7 @@ final class H3ClientConnection extends SweepableHandler
                 closeSoon(Http3ErrorCode.H3_EXCESSIVE_LOAD);
             }
         }
-        // Pass the new stream on unless the connection has closed. Netty never registers or reads a stream that is not
-        // passed on.
+        // If the connection has closed, do not pass the stream on, so that Netty never starts reading it.
         if (!closed) {
             ctx.fireChannelRead(stream);
         }
@@ -258,8 +259,8 @@ final class H3ClientConnection extends SweepableHandler
     private boolean admits(QuicStreamChannel stream) {
         nextStreamId = Math.max(nextStreamId, stream.streamId() + STREAM_ID_STEP);
         if (streams.size() >= H2Limits.MAX_STREAMS) {
-            // Find and close streams that the client has cancelled. quiche enforces the stream limit, so if a new
-            // stream arrives while our list is full, the list must contain a cancelled one.
+            // By our count the stream limit has been reached, but the QUIC library has allowed another stream. So the
+            // client must have cancelled some streams. Find them and close them.
             eachStream(H3ClientStream::endIfCancelled);
         }
         if (usefulness <= 0 && resources.abandoned().areTooMany(peer.inet(), loop.now())) {
@@ -377,16 +378,16 @@ final class H3ClientConnection extends SweepableHandler
         eachStream(stream -> stream.sweep(nowNanos));
         updateProgress();
         drain();
-        // Shut down an idle connection if it has timed out or seems to hold a lot of unread data. The latter happens
-        // after an aborted upload: quiche has freed the data, but our estimate would keep counting it against the
-        // memory budget.
+        // Shut down an idle connection when it times out. Also shut it down if it seems to hold a lot of unread data.
+        // That happens after an aborted upload: quiche frees the data, but our estimate still charges it to the memory
+        // budget.
         if (streams.isEmpty()
                 && (nowNanos - idleSinceNanos > (QuicSocket.hasRoom(loop) ? deadlines.clientIdle() : CROWDED_IDLE_NANOS)
                         || progress.unreadBytes() > H2Limits.CONNECTION_WINDOW_BYTES)) {
             beginShutdown();
         }
-        // Uploads that are waiting for their endpoints may have used up the connection's flow-control window, which
-        // blocks new requests. Ask the client to use a new connection.
+        // Stalled uploads may have filled the connection's flow-control window. New requests could not get through, so
+        // ask the client to reconnect.
         if (streams.stream().anyMatch(H3ClientStream::uploadWaits)
                 && unexplainedBytes() >= QuicSocket.ASSURED_WINDOW_BYTES) {
             beginShutdown();
@@ -538,8 +539,7 @@ final class H3ClientConnection extends SweepableHandler
         if (!established) {
             listener().counters().handshake(loop.index(), result);
         }
-        // Close the streams in a later task, because the connection may be closing in the middle of a write by one of
-        // their exchanges.
+        // Close the streams in a later task, because this method may have been called while a stream was writing.
         loop.executor().execute(() -> eachStream(H3ClientStream::gone));
         channel.closeFuture().addListener(done -> {
             proved.run();

@@ -97,8 +97,8 @@ final class H3ClientStream extends MultiplexedStream {
         String fault = requests.translate(fields, true, false);
         LocalReply refusal = requests.refusal();
         if (fault != null || requests.webSocketKey() != null) {
-            // Treat a WebSocket request (extended CONNECT) as malformed too. Our HTTP/3 SETTINGS do not offer it, so
-            // browsers open WebSockets over TCP.
+            // We do not advertise WebSocket support over HTTP/3, so an extended CONNECT counts as malformed. Browsers
+            // use TCP for WebSockets instead.
             malformed(fault == null ? "an extended CONNECT" : fault);
         } else if (refusal != null) {
             refuse(refusal);
@@ -111,8 +111,8 @@ final class H3ClientStream extends MultiplexedStream {
     }
 
     /**
-     * Starts the exchange if it has not started yet. This is separate from receiving the request head, because in
-     * HTTP/3 the head does not indicate whether a body follows.
+     * Starts the exchange, unless it has already started. The start is deferred past the HEADERS frame, because in
+     * HTTP/3 that frame does not say whether a body follows.
      */
     private void begin() {
         byte[] form = waitingHead;
@@ -170,8 +170,8 @@ final class H3ClientStream extends MultiplexedStream {
     }
 
     /**
-     * Drops the trailer unless the client has asked for it, as RFC 9110, 6.5.1 permits. Chromium fails a response whose trailer arrives after
-     * it has read the body.
+     * Sends trailers only to clients that expect them (RFC 9110, 6.5.1). Chromium would fail the response if trailers
+     * arrived after it had read the body.
      */
     @Override
     public void responseEnd(byte[] lines) {

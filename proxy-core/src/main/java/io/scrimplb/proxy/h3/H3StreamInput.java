@@ -16,15 +16,15 @@ import org.jspecify.annotations.Nullable;
  */
 final class H3StreamInput {
     /**
-     * Allocates small read buffers, since a read usually returns one packet. Netty's codec holds on to a buffer until
-     * its frame is complete, so using the event loop's large shared buffer would waste memory.
+     * Allocates small read buffers, since a read usually returns one packet. Large buffers would waste memory, because
+     * Netty's codec retains buffers until it has a complete frame.
      */
     static final RecvByteBufAllocator READS = new AdaptiveRecvByteBufAllocator(512, 1024, 16 * 1024);
 
     private final Loop loop;
     private final QuicStreamChannel stream;
 
-    /** The exchange that receives the body, or null if it has not started or has ended. */
+    /** The exchange that receives the body. Null before the exchange starts and after it ends. */
     private @Nullable Exchange exchange;
 
     /** Data from the last read that the endpoint has not accepted yet. */
@@ -36,7 +36,7 @@ final class H3StreamInput {
     private long bytesIn;
     private long dataBytes;
 
-    /** Total capacity of the read buffers that Netty's codec may be holding while it waits for the rest of a frame. */
+    /** Upper bound on the memory that Netty's codec holds for a partially received frame. */
     private long undecodedBytes;
 
     private int lastReadBytes;
@@ -98,10 +98,13 @@ final class H3StreamInput {
         return ended;
     }
 
-    /** Forwards as much buffered data as the endpoint accepts, followed by the end of the body if it has arrived. */
+    /**
+     * Forwards as much buffered data as the endpoint accepts. Once the whole body has been forwarded, signals the end
+     * of the body.
+     */
     void advance() {
         while (exchange != null && held.isReadable() && !exchange.endpointIsFull()) {
-            // Retain the buffer, because it is released if the exchange ends during the call.
+            // Take an extra reference. forwardBody() may end the exchange, which releases the buffer.
             ByteBuf waiting = held.retain();
             int before = waiting.readableBytes();
             try {
@@ -122,7 +125,7 @@ final class H3StreamInput {
     }
 
     /**
-     * Drops the buffered data and resumes reading. Reading resumes in a later task, to avoid re-entering the calling
+     * Drops the buffered data and resumes reading. Reading resumes in a later task, to avoid a reentrant call into the
      * exchange.
      */
     private void readOn() {

@@ -24,20 +24,20 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends heads, data and trailers on a stream. It sits between Netty's codec and QUIC and coalesces encoded frames,
- * because each write produces at least one packet. It also counts incoming bytes. Runs on the stream's event loop.
+ * Sends headers, data and trailers on an HTTP/3 stream. Each write to QUIC produces at least one packet, so this
+ * handler combines the frames from Netty's codec into fewer writes. The handler also counts incoming bytes. Runs on the
+ * stream's event loop.
  */
 final class H3StreamOutput extends ChannelDuplexHandler implements ResponseFields.Sink {
-    /** Once this many bytes are buffered, they are passed to QUIC without waiting for a flush. */
+    /** The buffer size at which data is passed to QUIC without waiting for a flush. */
     private static final int BATCH_BYTES = 16 * 1024;
 
-    /** Initial buffer size. It fits a small response with its head, and is small enough to be pooled. */
+    /** Initial buffer size: large enough for a short response, including headers, but small enough to be pooled. */
     private static final int FIRST_BYTES = 1024;
 
     /**
-     * An empty DATA frame (RFC 9114, 7.2.1), sent with the end-of-stream flag when no other data is left. quiche
-     * forgets a stream once all its bytes are acknowledged, so it would not retransmit a lost packet that carried only
-     * the flag.
+     * An empty DATA frame (RFC 9114, 7.2.1), which ensures that the end-of-stream flag is never sent without data. The
+     * quiche library may fail to retransmit a lost packet that carries only the flag.
      *
      * <p>Remove this workaround when Netty has the fix for quiche issue 2525.
      */
@@ -201,8 +201,8 @@ final class H3StreamOutput extends ChannelDuplexHandler implements ResponseField
         }
         blocked = true;
         sending = taken.isDone() ? Unpooled.EMPTY_BUFFER : part;
-        // Resume in a separate task, because Netty completes the write while iterating over the native connection's
-        // streams.
+        // Netty calls this listener while iterating over the connection's streams, so defer resume() to a separate
+        // task.
         taken.addListener(done -> {
             sending = Unpooled.EMPTY_BUFFER;
             if (done.isSuccess()) {

@@ -89,9 +89,10 @@ final class HandoverRelay {
     }
 
     /**
-     * Opens this process's relay socket, a loopback socket to which the successor process forwards datagrams. Returns
-     * one descriptor string per relay socket: one for this process, and one for each older process that is still
-     * draining. The strings contain no spaces.
+     * Opens the loopback socket on which this process receives its remaining datagrams after a handover.
+     *
+     * @return the forwarding destinations for the new process: this process and any older processes that are still
+     *     draining. The strings contain no spaces
      */
     List<String> open(int tag) {
         if (own == null) {

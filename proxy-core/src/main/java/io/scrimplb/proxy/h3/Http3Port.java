@@ -40,17 +40,15 @@ public final class Http3Port implements DatagramService {
     static final int MAX_PASSING = 512;
 
     /**
-     * Identifies the format of the state that is handed to a new process. The description in a {@link DatagramState} is
-     * a space-separated list. It holds this identifier, then the signing key, and then the descriptors of the {@link
-     * HandoverRelay} sockets.
+     * The format tag for handover state. A {@link DatagramState} description has the form {@code quic1 SIGNING_KEY
+     * DESCRIPTOR...}, with one descriptor per {@link HandoverRelay} socket.
      */
     private static final String FORMAT = "quic1";
 
     private static final Logger log = LoggerFactory.getLogger(Http3Port.class);
 
     /**
-     * The connection limits shared by TCP and QUIC. Each method either rejects a connection or counts it until it
-     * closes.
+     * The connection limits shared by TCP and QUIC. An accepted connection counts towards the limits until it closes.
      */
     public interface Admission {
         /** Applies the global connection limit. */
@@ -169,8 +167,8 @@ public final class Http3Port implements DatagramService {
     }
 
     /**
-     * Keeps the port's sockets open for a new connection, until the connection calls {@link #release}. Returns false if
-     * the sockets are already being closed.
+     * Adds a reference that keeps this port's sockets open. The caller must later call {@link #release}. Returns false
+     * if the sockets are already closing.
      */
     boolean retain() {
         return users.getAndUpdate(count -> count == 0 ? 0 : count + 1) > 0;
@@ -226,8 +224,8 @@ public final class Http3Port implements DatagramService {
     }
 
     /**
-     * Adopts the old process's signing key, and starts relaying datagrams to the processes that are still draining.
-     * Because the key stays the same, Retry tokens issued by the old process remain valid after that process exits.
+     * Takes over from the old process. Reuses its signing key, so that existing Retry tokens stay valid. Also starts
+     * relaying datagrams to any old processes that are still draining.
      */
     @Override
     public void takeOver(DatagramState before) {

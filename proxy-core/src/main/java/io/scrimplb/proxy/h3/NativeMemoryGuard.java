@@ -10,29 +10,29 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * Disconnects clients that make the quiche library use too much native memory. quiche buffers every out-of-order stream
- * fragment, and a one-byte fragment costs more than a hundred bytes.
+ * Disconnects clients that make the quiche library use too much native memory. The library buffers every out-of-order
+ * stream fragment, and a one-byte fragment costs more than a hundred bytes.
  *
- * <p>Neither the memory budget nor quiche's statistics show this memory, so this class watches the resident memory of
- * the process. When that exceeds what the JVM itself may use, the connections with the most received but unread bytes
- * are closed. Runs on one event loop.
+ * <p>This memory cannot be measured directly, so the guard watches the resident memory of the whole process. If the
+ * process grows beyond the JVM's own limits, the guard closes the connections with the most unread data. Runs on one
+ * event loop.
  */
 final class NativeMemoryGuard {
-    /** In the worst case, quiche allocates this many bytes of memory for each byte that it receives. */
+    /** The worst-case ratio of bytes allocated by quiche to bytes received. */
     static final int AMPLIFICATION = 32;
 
-    /** Connections with at most this many unread bytes are normally not closed. */
+    /** The guard normally closes a connection only if its unread data exceeds this size. */
     static final int HARMLESS_BYTES = 16 * 1024;
 
     /**
-     * Once resident memory exceeds its initial limit by this many bytes, even connections with little unread data may
-     * be closed. Many such connections together can also exhaust memory.
+     * The guard gets stricter once memory exceeds the original limit by this margin. It then closes even connections
+     * with little unread data, because many small amounts add up.
      */
     static final int SLACK_BYTES = 8 << 20;
 
     /**
-     * A connection with at most this many unread bytes is never closed by this guard, however short memory is. The
-     * value is slightly more than a client sends in a normal handshake.
+     * The amount of unread data that is always tolerated on a connection, even when memory is very low. It is slightly
+     * more than a client sends in a normal handshake.
      */
     static final int HANDSHAKE_BYTES = 4 * 1024;
 
@@ -50,7 +50,10 @@ final class NativeMemoryGuard {
 
     private static final Path STATUS = Path.of("/proc/self/statm");
 
-    /** The page size on x86-64 and most aarch64 systems. With larger pages, the guard triggers later. */
+    /**
+     * The assumed page size, which is correct on x86-64 and most aarch64 systems. On systems with larger pages, memory
+     * use is underestimated.
+     */
     private static final int PAGE_BYTES = 4_096;
 
     private final LongSupplier resident;
@@ -66,8 +69,8 @@ final class NativeMemoryGuard {
     }
 
     /**
-     * Returns the most resident memory that the JVM alone is expected to need. This is the current amount, plus room
-     * for the heap and direct buffers to reach their limits. Anything beyond it is attributed to quiche.
+     * Estimates the most resident memory that this process could use, not counting the quiche library. The estimate
+     * assumes that the heap and direct buffers grow to their limits.
      */
     static long ceilingOfProcess() {
         Runtime jvm = Runtime.getRuntime();
@@ -98,8 +101,8 @@ final class NativeMemoryGuard {
         if (excess <= 0) {
             return;
         }
-        // Closing connections does not lower resident memory, because the C library keeps freed memory for reuse. Raise
-        // the ceiling, so that only further growth closes more connections.
+        // The C library keeps freed memory, so resident memory will not drop after we close connections. Raise the
+        // limit to the current usage. Otherwise every later check would close more connections.
         ceiling += excess;
         int harmless = ceiling - firstCeiling > SLACK_BYTES ? HANDSHAKE_BYTES : HARMLESS_BYTES;
         record Ranked(Suspect connection, long bytes) {}
@@ -108,8 +111,8 @@ final class NativeMemoryGuard {
                 .filter(one -> one.bytes > harmless)
                 .sorted(Comparator.comparingLong(Ranked::bytes).reversed())
                 .toList();
-        // Close the worst connections first. Aim to free twice the excess, to leave room for growth until the next
-        // check.
+        // Close connections, starting with the biggest memory user. Try to free twice the excess, because usage may
+        // grow again before the next check.
         for (int i = 0; i < ranked.size() && excess > 0; i++) {
             excess -= ranked.get(i).bytes * AMPLIFICATION / 2;
             ranked.get(i).connection.evict();

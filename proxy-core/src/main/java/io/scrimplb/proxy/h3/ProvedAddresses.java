@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class ProvedAddresses {
     /**
-     * The lowest of quiche's path states in which the client has proved that it owns its new address. We poll this
-     * state because Netty's validation event arrives a round trip later.
+     * The lowest quiche path state in which the client's new address counts as validated. Polling for this state saves
+     * a round trip compared with Netty's validation event.
      */
     private static final long ANSWERED = 2;
 

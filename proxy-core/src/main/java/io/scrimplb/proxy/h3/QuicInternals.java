@@ -47,8 +47,8 @@ final class QuicInternals {
     static void check() {}
 
     /**
-     * Returns whether the client has cancelled the response with STOP_SENDING. Netty reports this only on the next
-     * write, which may never happen while a request waits for its application.
+     * Returns whether the client has cancelled the response with STOP_SENDING. Netty would not tell us until we write,
+     * and a slow application may give us nothing to write.
      */
     static boolean isCancelled(QuicStreamChannel stream) {
         try {
@@ -68,9 +68,13 @@ final class QuicInternals {
     }
 
     /**
-     * Releases a stream after both directions have ended or been reset. Simply closing the channel is not enough, for
-     * two reasons. Netty would send FIN after a reset, making a truncated response look complete. Netty would also
-     * retain the stream for the life of the connection unless the client ends its side.
+     * Releases a stream after both directions have ended or been reset. This works around two problems with Netty's
+     * {@code close()}:
+     *
+     * <ul>
+     * <li>It sends a FIN after a reset, so a truncated response looks complete.
+     * <li>It keeps the stream in memory until the client ends the stream or the connection.
+     * </ul>
      */
     static void forget(QuicStreamChannel stream) {
         FIN_SENT.set(stream, true);

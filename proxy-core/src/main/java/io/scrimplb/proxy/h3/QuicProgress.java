@@ -18,8 +18,8 @@ final class QuicProgress {
     private static final int PACKET_BYTES = 1 + ConnectionIds.LENGTH + 1 + 16;
 
     /**
-     * The fixed part of the time allowed for a client to react to a packet. Four round trips are added to it, so that
-     * the total exceeds QUIC's retransmission timeout (RFC 9002, 6.2.1).
+     * A client gets this much time, plus four round trips, to react to a packet. The total exceeds QUIC's
+     * retransmission timeout (RFC 9002, 6.2.1).
      */
     private static final long PROBE_NANOS = TimeUnit.MILLISECONDS.toNanos(300);
 
@@ -97,16 +97,15 @@ final class QuicProgress {
     }
 
     /**
-     * Returns the number of bytes received but not read by any stream. They are waiting for the application, or for
-     * earlier data that the client is withholding.
+     * Returns the number of received bytes that no stream has read yet. Bytes stay unread if the application is slow or
+     * earlier data is missing.
      */
     long unreadBytes() {
         return unreadBytes;
     }
 
     /**
-     * Returns an upper bound on the received data that quiche is still buffering. It is the payload of all received
-     * packets, minus the bytes that streams have read.
+     * Returns an upper bound on the input buffered inside quiche, computed as payload bytes received minus bytes read.
      */
     long unexplainedBytes(QuicChannel connection) {
         QuicConnectionStats stats = connection.collectStats().getNow();
@@ -128,8 +127,8 @@ final class QuicProgress {
     }
 
     /**
-     * Guesses whether the client has acknowledged all data. This is assumed if the client has responded since our last
-     * packet, and quiche has had time to retransmit but has not done so.
+     * Guesses whether the client has acknowledged all data. This is likely if the client responded after our last
+     * packet, and the time for a retransmission has passed.
      */
     private boolean isAcknowledged(long nowNanos) {
         return quietNanos(nowNanos) > reactionNanos() && heardNanos - sentNanos >= 0;

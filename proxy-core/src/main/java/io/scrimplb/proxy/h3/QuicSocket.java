@@ -46,23 +46,23 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
     static final int MAX_UNPROVED = 16;
 
     /**
-     * Maximum number of handshakes per second with unvalidated addresses. The limit on concurrent handshakes is not
-     * enough, because handshakes that fail immediately never accumulate.
+     * Maximum number of handshakes per second from unvalidated addresses. The concurrency limit alone would not stop a
+     * flood of handshakes that fail immediately.
      */
     static final int MAX_UNPROVED_PER_SECOND = 50;
 
     /**
-     * Memory budget utilization above which new connections are refused. Browsers then fall back to TCP, which needs a
-     * tenth of the memory.
+     * New QUIC connections are refused once this fraction of the memory budget is in use. Browsers then fall back to
+     * TCP, which needs a tenth of the memory.
      */
     static final double MAX_UTILIZATION = 0.5;
 
     /**
-     * How many unread bytes a connection can always hold before flow control blocks all its requests. The initial
-     * connection window is twice this size, because quiche extends the window only after half of it has been read.
+     * A connection can always buffer at least this amount of unread data. The initial flow-control window is twice as
+     * large, because the quiche library extends a window only after half of it has been read.
      *
-     * <p>The value is far above a stream's initial window, so that one stalled upload does not block the connection.
-     * The margin is needed because quiche enlarges stream windows for distant clients, and Netty cannot limit that.
+     * <p>The value is much larger than a stream's initial window, so that one stalled upload cannot block the other
+     * requests. The margin is needed because quiche may enlarge stream windows for distant clients.
      */
     static final int ASSURED_WINDOW_BYTES = 1024 * 1024;
 
@@ -93,11 +93,11 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
     private final AmplificationLimit amplification = new AmplificationLimit();
 
     /**
-     * The source address of each handshake that began without address validation, keyed by the connection ID that the
-     * client chose. Datagrams with that ID from any other address are dropped.
+     * The original source address of each unvalidated handshake, keyed by the connection ID that the client chose.
      *
-     * <p>This check is needed because Netty replies to the source of the latest datagram. An attacker could start from
-     * a spoofed address that an {@code allow} filter permits, and then finish the handshake from its real address.
+     * <p>Datagrams from any other address must be dropped. Netty replies to the source of the latest datagram, so an
+     * attacker could start a handshake from a spoofed address and finish it from the real address. That would bypass an
+     * {@code allow} filter.
      */
     private final Map<ByteBuffer, InetAddress> unproved = new HashMap<>();
 
@@ -139,8 +139,8 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
     }
 
     /**
-     * Returns the offset of the datagram's destination connection ID. Returns -1 if the ID has the wrong length to have
-     * been issued by this proxy.
+     * Returns the offset of the destination connection ID in a datagram. Returns -1 if the ID's length shows that this
+     * proxy did not issue it.
      */
     static int ownIdOffset(ByteBuf datagram) {
         int start = datagram.readerIndex();
@@ -281,8 +281,9 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
         if (resources.exchanges().context().bans().contains(sender)) {
             return DropReason.REFUSED;
         }
-        // Drop a new client's packet if we cannot accept connections. A client that uses a connection ID from us has
-        // already begun its handshake, so let it continue. The limits are checked again when its connection is set up.
+        // Drop packets from new clients while we cannot accept connections. A packet with one of our own connection IDs
+        // is exempt, because its handshake has already begun. The limits are checked again when the connection is set
+        // up.
         return own || (!port.drains() && hasRoom(loop) && port.tls().first() != null) ? null : DropReason.LIMIT;
     }
 
@@ -291,8 +292,8 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
     }
 
     /**
-     * Returns whether a client must validate its address with a Retry. Called for each Initial datagram without a
-     * token.
+     * Returns whether to validate a client's address by sending a QUIC Retry packet. Called for each Initial packet
+     * that has no token.
      */
     private boolean wantsToken() {
         if (loop.now() - secondNanos >= TimeUnit.SECONDS.toNanos(1)) {

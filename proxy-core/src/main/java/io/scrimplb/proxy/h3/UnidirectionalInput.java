@@ -5,9 +5,10 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 
 /**
- * Passes on only the start of a client's unidirectional stream, which contains the stream type and settings, and
- * discards the rest. The rest is not needed, because push and the dynamic table are disabled. Discarding protects
- * memory, because after an error Netty's decoders would buffer all further input.
+ * Discards all but the first bytes of a client's unidirectional stream. The first bytes contain the stream type and
+ * settings. We need nothing else, because server push and the QPACK dynamic table are disabled.
+ *
+ * <p>Without this handler, Netty's decoders would buffer unlimited input after an error.
  */
 final class UnidirectionalInput extends ChannelInboundHandlerAdapter {
     static final int MAX_BYTES = 512;

@@ -27,8 +27,8 @@ public final class BlockedWorkerDetector {
     public static final long WAIT_NANOS = 150_000_000L;
 
     /**
-     * How long the detector remembers that a new connection is waiting for its first response. This gives every event
-     * loop time to check its pool and close an idle connection that may be blocking the endpoint.
+     * How long to keep closing idle connections after a late response is reported. This gives every event loop time to
+     * react.
      */
     private static final long REPORT_NANOS = 300_000_000L;
 
@@ -38,23 +38,23 @@ public final class BlockedWorkerDetector {
     /** The time allowed for a worker to notice that its connection was closed and to accept the next connection. */
     private static final long ACCEPT_NANOS = 15_000_000L;
 
-    // Each time that an idle connection appears to have blocked the endpoint, keep-alive is turned off for longer: for
-    // 0, 16, 256 and finally 4,096 responses.
+    // Keep-alive is suspended whenever an idle connection seems to have blocked the endpoint. Successive suspensions
+    // last for 0, 16, 256 and finally 4,096 responses.
     private static final int PENALTY_FACTOR = 16;
     private static final int MAX_PENALTY = 4096;
 
     /**
-     * The progress of the test for blocked workers. The test closes an idle connection and observes whether a waiting
-     * connection then gets its response.
+     * When a response is late, the detector tests whether closing an idle connection unblocks the endpoint. These are
+     * the states of that test.
      */
     private enum Relief {
         NONE,
         /**
-         * Another connection to the endpoint became idle, but was left open to see whether the waiting connection gets
-         * its response anyway.
+         * A response is late, but no idle connection has been closed yet. If the response arrives in this state, idle
+         * connections did not cause the delay.
          */
         POSTPONED,
-        /** An idle connection to the endpoint was closed, to free a worker for the waiting connection. */
+        /** An idle connection has been closed in an attempt to free one of the endpoint's workers. */
         GRANTED
     }
 
@@ -86,8 +86,8 @@ public final class BlockedWorkerDetector {
     /**
      * Records that a health check has timed out.
      *
-     * <p>The check may have been blocked by an idle connection, and further timeouts would mark the endpoint unhealthy.
-     * Any sign of such blocking, now or later, therefore turns keep-alive off for the maximum period at once.
+     * <p>The endpoint's workers may be tied up by idle keep-alive connections. If that seems possible, keep-alive is
+     * disabled for the maximum period right away, before further timeouts mark the endpoint unhealthy.
      */
     public void checkTimedOut(long nowNanos) {
         checkTimedOut = true;
@@ -114,7 +114,7 @@ public final class BlockedWorkerDetector {
         slownessSeenNanos = nowNanos;
     }
 
-    /** Records that the response has arrived on a connection that was reported as {@link #waiting}. */
+    /** Records that a late response has finally arrived. */
     public void waitEnded() {
         if (relief == Relief.GRANTED) {
             int penalty = nextPenalty;
@@ -132,9 +132,10 @@ public final class BlockedWorkerDetector {
     }
 
     /**
-     * Records a complete response on a reused connection. The connection has been open since its previous response at
-     * {@code previousResponseNanos}. If the endpoint served a new connection in that time, it can evidently handle
-     * several connections at once.
+     * Records a complete response on a reused connection. If the endpoint has served a new connection in the meantime,
+     * it can evidently handle several connections at once.
+     *
+     * @param previousResponseNanos the time of the previous response on the reused connection
      */
     public void servedAgain(long previousResponseNanos) {
         if (!concurrent && previousResponseNanos != 0 && newConnectionServedNanos - previousResponseNanos > 0) {
@@ -150,8 +151,8 @@ public final class BlockedWorkerDetector {
     }
 
     /**
-     * Returns whether the caller must close an idle connection, because it may be occupying the endpoint worker that a
-     * new connection is waiting for.
+     * Returns whether the caller must close an idle connection. Closing it may free one of the endpoint's workers for a
+     * request that is waiting on a new connection.
      */
     public boolean shouldCloseIdle(long nowNanos) {
         if (!isWaiting(nowNanos)) {
@@ -170,13 +171,13 @@ public final class BlockedWorkerDetector {
     }
 
     /**
-     * Returns whether the caller must close a connection after its response, because leaving it idle might block the
-     * endpoint's worker.
+     * Returns whether the caller must close a connection after the response, to avoid tying up one of the endpoint's
+     * workers.
      *
-     * <p>Each time a blocked worker is detected, keep-alive is turned off for longer. Occasional false alarms should
-     * not add up, so that period shrinks again as the endpoint serves single requests with keep-alive on.
+     * <p>Whenever a blocked worker is detected, keep-alive is disabled for a penalty period, which grows each time.
+     * This method lets the penalty decay, so that occasional false alarms do not add up.
      *
-     * @param alone whether the endpoint has no other request in flight
+     * @param alone whether this is the endpoint's only active request. If not, the penalty does not decay
      */
     public boolean shouldCloseAfterResponse(boolean alone, long nowNanos) {
         if (concurrent) {

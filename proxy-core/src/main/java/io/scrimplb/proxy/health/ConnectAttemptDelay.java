@@ -6,15 +6,14 @@ package io.scrimplb.proxy.health;
  */
 public final class ConnectAttemptDelay {
     /**
-     * Minimum delay. Event loops check every 250 ms, so the effective delay is 150 to 400 ms. Connecting within a
-     * continent takes less than 50 ms.
+     * Minimum delay before another endpoint is tried. Connecting within a continent takes only about 50 ms. The event
+     * loop's coarse timer can add up to 250 ms to the delay.
      */
     static final long LEAST_NANOS = 150_000_000L;
 
     /**
-     * Maximum delay before another endpoint is tried in parallel. The delay is based on past connect times, and a
-     * connection whose first packet is lost takes at least a second. The cap keeps those outliers from making later
-     * requests wait longer for a dead endpoint.
+     * Maximum delay before another endpoint is tried in parallel. A cap is needed because the delay is based on the
+     * average connect time, which soars when packets are lost.
      */
     static final long MOST_NANOS = 750_000_000L;
 

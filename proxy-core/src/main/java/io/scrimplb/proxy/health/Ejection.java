@@ -3,15 +3,14 @@ package io.scrimplb.proxy.health;
 import java.time.Instant;
 
 /**
- * Describes the ejection of an endpoint after failures. The endpoint is restored by a background probe ("trial") rather
- * than by a client request. Immutable. Timestamps in nanoseconds are {@link System#nanoTime()} values.
+ * Describes why and since when an endpoint is out of service. A background probe, called a trial, decides when the
+ * endpoint may return. Immutable.
  *
  * @param since when the first failure was detected
- * @param sinceNanos {@code since} as a nanosecond timestamp
- * @param failures the number of consecutive failed attempts and probes, including those before a brief recovery; at
- *     least 1
- * @param fromNanos the time of the latest failure
- * @param restNanos the backoff from the latest failure to the next probe
+ * @param sinceNanos the same moment as a {@link System#nanoTime()} value
+ * @param failures the number of failed attempts and probes, at least 1. A brief recovery does not reset the count
+ * @param fromNanos the {@code nanoTime()} of the latest failure
+ * @param restNanos the delay between the latest failure and the next probe
  * @param inTrial whether a probe is in progress
  */
 public record Ejection(

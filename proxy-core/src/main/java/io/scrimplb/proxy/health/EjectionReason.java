@@ -38,10 +38,7 @@ public enum EjectionReason {
         return this == UNREACHABLE || this == HANDSHAKE;
     }
 
-    /**
-     * Returns the backoff before the first probe, which is short so that a quickly restarted application is restored
-     * quickly.
-     */
+    /** Returns the delay before the first probe. The delay is short because the application may only be restarting. */
     long firstRestNanos() {
         return firstRestNanos;
     }

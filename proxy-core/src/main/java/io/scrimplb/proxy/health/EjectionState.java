@@ -11,27 +11,24 @@ import org.jspecify.annotations.Nullable;
  * lock-free. Times are {@link System#nanoTime()} values.
  */
 public final class EjectionState {
-    /**
-     * If an endpoint fails again soon after recovering, its backoff continues to grow. This constant defines "soon", as
-     * a multiple of the maximum backoff.
-     */
+    /** An endpoint's backoff is reset after the endpoint has stayed healthy for twice the maximum backoff. */
     static final int RELAPSE_RESTS = 2;
 
     /**
-     * How long requests wait for an endpoint that has started refusing connections, on the assumption that its
-     * application is restarting. After this time, requests fail immediately.
+     * The time allowed for an application to restart. When an endpoint starts refusing connections, requests wait for
+     * it during this period. Afterwards, they fail immediately.
      */
     static final long RESTART_NANOS = 30_000_000_000L;
 
     /**
-     * How long connection timeouts are attributed to a lost packet instead of a dead endpoint. TCP retransmits a lost
-     * packet after 1 s (RFC 6298, 2.1), so a live endpoint should answer within this time.
+     * A connection delay up to this length may be just a lost packet, so the endpoint is not yet considered dead. TCP
+     * retransmits after 1 s (RFC 6298, 2.1).
      */
     static final long LOST_PACKET_NANOS = 1_500_000_000L;
 
     /**
-     * For this long after being ejected, an unresponsive endpoint is assumed to be busy rather than dead. Ejection
-     * takes about 10 s, so the two periods add up to the usual one-minute response timeout.
+     * How long an ejected, unresponsive endpoint is assumed to be merely busy. Ejection happens after about 10 s of
+     * silence, so the total matches the usual response timeout of 60 s.
      */
     static final long BUSY_NANOS = 50_000_000_000L;
 
@@ -84,8 +81,8 @@ public final class EjectionState {
     }
 
     /**
-     * Returns whether the endpoint is ejected because its responses were missing or were errors. Returns false if it is
-     * ejected because connections fail.
+     * Returns whether the endpoint is ejected for missing responses or error responses. Connection failures do not
+     * count.
      */
     boolean isJudged() {
         Ejection now = current.get();
@@ -93,8 +90,8 @@ public final class EjectionState {
     }
 
     /**
-     * Returns the time since the endpoint was ejected for a slow connection attempt, or 0 if it is not ejected for that
-     * reason.
+     * If the endpoint is ejected because connecting was too slow, returns the time since the ejection. Otherwise
+     * returns 0.
      */
     public long slowNanos(long nowNanos) {
         Ejection now = current.get();
@@ -110,8 +107,8 @@ public final class EjectionState {
     }
 
     /**
-     * Returns whether the endpoint was recently seen to be alive but {@link #busy}. If so, a connect timeout only means
-     * that its listen backlog is full.
+     * Returns whether the endpoint was recently found to be busy rather than dead. When connecting to a busy endpoint,
+     * a timeout only means that the listen backlog is full.
      */
     public boolean isBusy(long nowNanos) {
         long seen = busyNanos;
@@ -132,8 +129,8 @@ public final class EjectionState {
         refused = outcome == Outcome.REFUSED;
         Ejection before = current.get();
         if (refused && before != null && !before.reason().unreachable()) {
-            // Change the ejection reason to UNREACHABLE. A refused connection is stronger evidence than the response
-            // problems for which the endpoint was ejected.
+            // The endpoint was ejected for a lesser fault, and now refuses connections altogether. Change the reason to
+            // UNREACHABLE.
             return current.compareAndSet(before, begin(EjectionReason.UNREACHABLE, nowNanos));
         }
         return switch (outcome) {

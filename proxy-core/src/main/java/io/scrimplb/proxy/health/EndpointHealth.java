@@ -11,14 +11,13 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Shares the {@link HealthState} of an endpoint between threads, and combines it with the failures that requests have
- * seen. From these it derives how suitable the endpoint is for new requests ({@link #standing}) and whether its
- * application is running ({@link #liveness}). This class is thread-safe and takes no locks.
+ * Tracks an endpoint's health by combining its {@link HealthState} with the failures of real requests. {@link
+ * #standing} tells how suitable the endpoint is for new requests, and {@link #liveness} tells whether the application
+ * is running. This class is thread-safe and takes no locks.
  */
 public final class EndpointHealth {
     /**
-     * Minimum interval between extra health checks of an endpoint that seems not to be ready. A 503 response or a
-     * report from a cluster member triggers such a check, so the rate has to be limited.
+     * Minimum interval between unscheduled health checks. Without a limit, every 503 response could trigger a check.
      */
     static final long DOUBT_PAUSE_NANOS = 1_000_000_000L;
 
@@ -49,10 +48,13 @@ public final class EndpointHealth {
         /** Discards previous results and schedules a new check. */
         void restart();
 
-        /** Like {@link #restart}, but the endpoint keeps serving until the result is known. */
+        /**
+         * Discards previous results and schedules a new check. Unlike {@link #restart}, this lets the endpoint serve
+         * requests while the check is pending.
+         */
         void resume();
 
-        /** Checks now. One failure makes the endpoint unhealthy. */
+        /** Runs a health check immediately. If this single check fails, the endpoint becomes unhealthy. */
         void confirm();
     }
 
@@ -69,19 +71,26 @@ public final class EndpointHealth {
     }
 
     /**
-     * Stops requests from waiting for this endpoint while it is paused or asleep. Only the cluster member that runs the
-     * endpoint can resume it, so call this when that member is no longer reporting.
+     * Stops holding requests for this endpoint while it is paused or asleep. Call this when the endpoint's backend
+     * stops reporting, since only that backend could resume the endpoint.
      */
     public void abandonHolds() {
         update(before -> before.withHoldsAbandoned(Instant.now()));
     }
 
-    /** Marks a new or changed endpoint as not {@link #fit} until {@link #checked} is called. */
+    /**
+     * Marks a new or changed endpoint as awaiting a health check. {@link #fit} returns false until the result is passed
+     * to {@link #checked}.
+     */
     public void requireCheck() {
         update(before -> before.withCheckDue(System.nanoTime(), Instant.now()));
     }
 
-    /** Sets the health check result. Pass null if the endpoint is healthy or has no check. */
+    /**
+     * Records the result of a health check.
+     *
+     * @param failed the failure, or null if the endpoint is healthy or has no health check
+     */
     public void checked(@Nullable FailedCheck failed) {
         update(before -> before.withCheckResult(failed, Instant.now()));
     }
@@ -108,8 +117,8 @@ public final class EndpointHealth {
                 after = after.withCheckDue(System.nanoTime(), Instant.now());
             }
             if (before.isHeld() != after.isHeld()) {
-                // The application is being stopped or started. Discard the old process's failures and connections
-                // before publishing the new state, so that no request attributes them to the new process.
+                // The application is stopping or starting. Forget its old failures and connections before publishing
+                // the new state, so that they are not attributed to the new process.
                 releasedNanos = System.nanoTime();
                 ejection.trialPassed(releasedNanos);
                 stall.answered();
@@ -145,9 +154,8 @@ public final class EndpointHealth {
     }
 
     /**
-     * Prepares an ejected endpoint for receiving requests again; call this just before restoring it. An endpoint that
-     * was considered dead must first pass a new health check, because a restarted application may accept connections
-     * before it is ready.
+     * Must be called just before an ejected endpoint returns to service. Requires a new health check if the endpoint
+     * was considered dead, because a restarted application may accept connections before it is ready.
      */
     public void returns(long nowNanos) {
         Checker checks = checker;
@@ -177,7 +185,7 @@ public final class EndpointHealth {
     public ErrorWindow errors() {
         ErrorWindow known = errors;
         if (known == null) {
-            // Create the window without locking. If two threads race, only one error goes uncounted.
+            // No lock is needed. At worst, a race loses one error from the count.
             known = new ErrorWindow();
             errors = known;
         }
@@ -224,8 +232,8 @@ public final class EndpointHealth {
     }
 
     /**
-     * Returns the reasons why requests currently avoid the endpoint, each with the time at which it arose. The map is
-     * empty if the endpoint is {@link #fit} and does not run a standby version.
+     * Returns the reasons why requests currently avoid the endpoint, each with its start time. For a healthy endpoint,
+     * the only possible reason is that its version is on standby.
      */
     public Map<EndpointFact, Instant> facts() {
         Map<EndpointFact, Instant> facts = state.copyFacts();
@@ -254,9 +262,10 @@ public final class EndpointHealth {
     }
 
     /**
-     * Returns whether a connection that dates from {@code nanos}, a {@link System#nanoTime()} value, is too old to
-     * reuse. This is the case if the application has been paused or resumed since then, or is paused now, because the
-     * process at the other end may be gone.
+     * Returns whether a connection must not be reused because the application may have restarted. This is true while
+     * the application is paused, and for connections that predate its last pause or resume.
+     *
+     * @param nanos the connection's timestamp, a {@link System#nanoTime()} value
      */
     public boolean outdates(long nanos) {
         long released = releasedNanos;
@@ -264,8 +273,8 @@ public final class EndpointHealth {
     }
 
     /**
-     * Returns whether the endpoint is waiting for a health check result, and began to wait after {@code nanos}, a
-     * {@link System#nanoTime()} value.
+     * Returns whether the endpoint is awaiting a health check that became due after the given {@link
+     * System#nanoTime()}.
      */
     public boolean becameUncheckedAfter(long nanos) {
         return state.becameUncheckedAfter(nanos);

@@ -5,15 +5,15 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Counts an endpoint's error responses within a time window. Each client counts at most twice, because a single client
- * may provoke errors on purpose. Thread-safe and lock-free; a sample may be lost when a window ends.
+ * Counts an endpoint's error responses within a time window. A client could provoke errors on purpose, so at most two
+ * errors are counted per client. Thread-safe and lock-free, but an error may be missed at the end of a window.
  */
 public final class ErrorWindow {
     static final long WINDOW_NANOS = 10_000_000_000L;
 
     /**
-     * Once an endpoint has this many errors, its error rate is compared with the rates of the other endpoints. Reaching
-     * this count takes at least three clients, because only two errors are counted per client.
+     * Minimum number of errors before an endpoint is tested for being an outlier. Each client contributes at most two
+     * errors, so reaching the minimum takes three clients.
      */
     static final int LEAST = 5;
 
@@ -23,8 +23,8 @@ public final class ErrorWindow {
     private final AtomicInteger all = new AtomicInteger();
 
     /**
-     * The error counts by client, packed into 32 counters of two bits each. A client's address is hashed to select a
-     * counter, which stops counting at 2.
+     * The per-client error counts, packed as 32 two-bit counters. Clients are assigned to counters by address hash.
+     * Each counter saturates at 2.
      */
     private final AtomicLong byClient = new AtomicLong();
 
@@ -82,10 +82,10 @@ public final class ErrorWindow {
     }
 
     /**
-     * Returns the error rate in the current window, from 0 to 1. It counts every response but at most two errors per
-     * client, so repeated errors from the same clients do not raise it.
+     * Returns the error rate in the current window, from 0 to 1. At most two errors per client are counted, so a single
+     * client cannot inflate the rate.
      *
-     * @param responses see {@link #add}
+     * @param responses the endpoint's total number of responses so far
      */
     double countedShare(long responses, long nowNanos) {
         return isCurrent(nowNanos) ? (double) counted() / Math.max(1, responses - responsesBefore) : 0;
@@ -97,8 +97,10 @@ public final class ErrorWindow {
     }
 
     /**
-     * Returns the number of responses over which the recent errors were counted. The argument {@code responses} is the
-     * endpoint's all-time total, which is returned unchanged if there were no recent errors.
+     * Returns the number of responses since the window began. If there is no recent window, returns the argument
+     * unchanged.
+     *
+     * @param responses the endpoint's lifetime response count
      */
     long responses(long responses, long nowNanos) {
         return isRecent(nowNanos) ? responses - responsesBefore : responses;

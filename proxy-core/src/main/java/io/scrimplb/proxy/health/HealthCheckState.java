@@ -5,20 +5,20 @@ import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 
 /**
- * Decides from an endpoint's health check results whether it is healthy and when to check it next. After {@link
- * #restart}, the first response is decisive. This class does no I/O and reads no clock. Not thread-safe.
+ * Evaluates an endpoint's health check results and decides when the next check is due. After a call to {@link
+ * #restart}, a single response is enough to decide whether the endpoint is healthy. This class does no I/O and reads no
+ * clock. Not thread-safe.
  */
 public final class HealthCheckState {
     /**
-     * Maximum delay before the next check when a healthy endpoint has just failed a check, or an unhealthy one has just
-     * passed. This confirms the change within seconds, even if the configured interval is long.
+     * Maximum delay before a change in an endpoint's health is double-checked. This overrides a longer configured
+     * interval.
      */
     static final long CONFIRM_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /**
-     * Minimum interval between checks of a healthy endpoint whose regular checks are run by another load balancer. This
-     * proxy still checks occasionally, because the other load balancer may have stopped, or may not know or reach the
-     * endpoint.
+     * Minimum interval between our own checks of a healthy endpoint when a peer does the regular checks. Our checks are
+     * a backup in case that peer fails.
      */
     static final long SPOT_CHECK_NANOS = TimeUnit.SECONDS.toNanos(60);
 
@@ -49,10 +49,8 @@ public final class HealthCheckState {
     /**
      * Creates the state for one endpoint.
      *
-     * <p>For an endpoint on this host, failures are ignored until one check has passed. Checks use the address that
-     * other hosts use, which may not be reachable from this host even if the application is healthy.
-     *
-     * @param local whether the endpoint is on this host
+     * @param local whether the endpoint is on this host. If so, failures are ignored until a check has passed, because
+     *     some hosts cannot reach their own external address
      */
     public HealthCheckState(RandomGenerator random, boolean local) {
         this.random = random;
@@ -72,11 +70,11 @@ public final class HealthCheckState {
     }
 
     /**
-     * Records a check result. A single refused connection is enough to mark the endpoint unhealthy. A refusal means
-     * that the application's process has exited, and the process that replaces it must be checked first.
+     * Records the result of a health check. A refused connection marks the endpoint unhealthy at once, because it shows
+     * that the application has exited.
      *
      * @param outcome {@link Outcome#ANSWERED} if the check passed
-     * @return whether there is a new verdict
+     * @return whether the endpoint has just been declared healthy or unhealthy
      */
     public boolean add(Outcome outcome, HealthCheckSpec spec) {
         boolean passed = outcome == Outcome.ANSWERED;
@@ -87,8 +85,8 @@ public final class HealthCheckState {
             return false;
         }
         contradictions++;
-        // Decide on a single result if the connection was refused, or if the endpoint's health is still unknown. One
-        // timeout is never enough, because the check may just be queued behind a client's request.
+        // One result is enough if the connection was refused, or if there is no verdict yet. A timeout never gets this
+        // shortcut, because the check may have been stuck behind a slow request.
         boolean certain = outcome == Outcome.REFUSED || (undecided && outcome != Outcome.TIMEOUT);
         if (!certain && contradictions < (healthy ? spec.down() : spec.up())) {
             return false;

@@ -9,9 +9,9 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state machine that decides whether an endpoint is usable. Its inputs are the spec, the reports of the endpoint's member, and health
- * checks. Each transition returns a new immutable state, whose facts and {@link Standing} are computed once. It has no thread and reads no
- * clock; times in nanoseconds are values of {@link System#nanoTime()}.
+ * An immutable state that tells whether an endpoint is usable; see {@link Standing}. It combines the spec, the
+ * backend's reports and the health check results. Each change returns a new instance. The caller supplies all times;
+ * nanosecond values come from {@link System#nanoTime()}.
  */
 public final class HealthState {
     static final HealthState INITIAL =
@@ -31,10 +31,7 @@ public final class HealthState {
         static final Configured DEFAULT = new Configured(false, false, AdminState.ENABLED, false, false, true);
     }
 
-    /**
-     * The endpoint's status as last reported by the cluster member that runs it. Reports are applied directly, so they
-     * take effect without waiting for a new spec.
-     */
+    /** The endpoint's latest status report from its backend. Reports take effect immediately, without a new spec. */
     public record Reported(boolean leaving, boolean draining, boolean ready, Hold hold) {
         static final Reported DEFAULT = new Reported(false, false, true, Hold.NONE);
     }
@@ -42,8 +39,8 @@ public final class HealthState {
     /**
      * The results of this proxy's health checks.
      *
-     * @param dueNanos when the endpoint began to wait for its first result, or null if it is not waiting
-     * @param lateNanos when the current run of check timeouts began, or null if the latest check did not time out
+     * @param dueNanos when the first check became due, or null if it is no longer pending
+     * @param lateNanos when the checks started timing out, or null if the latest check did not time out
      */
     private record Check(
             @Nullable FailedCheck failure,
@@ -135,9 +132,8 @@ public final class HealthState {
     }
 
     /**
-     * Returns {@code next}, with the health check results cleared if the endpoint has just been paused or resumed. A
-     * resumed endpoint counts as healthy at once, because its cluster member has already verified that the application
-     * works.
+     * Returns the next state, clearing its health check results after a pause or resume. A resumed endpoint counts as
+     * healthy at once, because its backend has already checked it.
      */
     private HealthState afterHold(HealthState next, Instant now) {
         return next.isHeld() == isHeld() ? next : next.with(Check.PASSED, now);
@@ -168,10 +164,7 @@ public final class HealthState {
 
     // ---- Results
 
-    /**
-     * Returns how suitable the endpoint is for new requests, not taking into account whether it has been ejected after
-     * failed requests.
-     */
+    /** Returns how suitable the endpoint is for new requests. The result ignores ejection after failed requests. */
     Standing standing() {
         return standing;
     }
@@ -197,12 +190,11 @@ public final class HealthState {
     }
 
     /**
-     * Returns whether an unhealthy endpoint may just be busy, for example because its only worker is handling a long
-     * request. That is assumed in two cases:
+     * Returns whether an unhealthy endpoint may just be busy. This is assumed in two cases:
+     *
      * <ul>
-     * <li>This proxy's checks have only recently begun to time out.
-     * <li>Only the check run by the endpoint's member is failing. The member does not report the cause, so it could be
-     * a timeout.
+     * <li>Our health checks have only recently begun to time out.
+     * <li>Only the backend's own check is failing, which could also be due to a timeout.
      * </ul>
      */
     private boolean mayBeBusy(long nowNanos) {

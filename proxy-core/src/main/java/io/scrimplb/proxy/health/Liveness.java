@@ -1,22 +1,24 @@
 package io.scrimplb.proxy.health;
 
 /**
- * Whether the application at an endpoint is still running. This state decides when to move sticky sessions or switch to
- * another version. Those steps need stronger evidence than merely sending new requests elsewhere. An endpoint can
- * therefore count as running even while new requests avoid it (see {@link Standing}).
+ * Whether the application at an endpoint is still running.
+ *
+ * <p>When an application is down, the proxy moves its sticky sessions and may switch to another version. Both steps are
+ * disruptive, so they require strong evidence. Weaker evidence only steers new requests away from the endpoint; see
+ * {@link Standing}.
  */
 public enum Liveness {
     /**
-     * The application is running and keeps its sticky sessions. This includes an application that is merely busy,
-     * asleep or responding with errors.
+     * The application is considered to be running, although it may be busy, asleep or returning errors. It keeps its
+     * sticky sessions.
      */
     RUNNING,
     /**
-     * The endpoint's member is about to leave the cluster, so sticky sessions move to other endpoints. The application
-     * does not count as down, because it may keep running while the member restarts.
+     * The endpoint's backend is leaving the cluster, so sticky sessions move elsewhere. The application does not count
+     * as down, because only the Scrimp backend process may be restarting.
      */
     LEAVING,
-    /** The application appears down to this proxy, but the cause may be the network in between. */
+    /** The application seems to be down, although a network fault could also be the cause. */
     DOWN,
     /** The application is down, as confirmed by its own machine or by an operator. */
     STOPPED;

@@ -5,7 +5,7 @@ import org.jspecify.annotations.Nullable;
 
 /** How one attempt at an endpoint ended. */
 public enum Outcome {
-    /** The endpoint sent a response with any status, or served a connection until either side closed it. */
+    /** The endpoint sent a response, whatever its status. For a raw connection: the connection was closed normally. */
     ANSWERED,
     /** The connection was refused, or the network reported the endpoint as unreachable. */
     REFUSED,

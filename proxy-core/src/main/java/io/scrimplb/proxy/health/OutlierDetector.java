@@ -3,16 +3,15 @@ package io.scrimplb.proxy.health;
 import java.util.List;
 
 /**
- * Decides which endpoints to eject for error responses. An endpoint must be much worse than the others. Errors on all
- * endpoints point to the request, the application or its database, and ejection would not help.
+ * Decides which endpoints to eject for error responses. An endpoint is ejected only if its error rate is much higher
+ * than that of the others. If all endpoints return errors, they probably have a common cause, such as the database, and
+ * ejection would not help.
  */
 public final class OutlierDetector {
     /** An endpoint is ejected for errors only if at least this fraction of its responses are errors. */
     static final double LEAST_SHARE = 0.5;
 
-    /**
-     * An endpoint is ejected for errors only if its error rate is at least this many times that of the other endpoints.
-     */
+    /** An endpoint is ejected only if it fails at least four times as often as the other endpoints. */
     static final int TIMES_WORSE = 4;
 
     /** Minimum number of responses from other endpoints needed for a comparison. */
@@ -45,15 +44,14 @@ public final class OutlierDetector {
     }
 
     /**
-     * Returns whether one more endpoint may be ejected for bad or missing responses without exceeding the maximum
-     * percentage.
+     * Returns whether one more endpoint may be ejected for bad or missing responses.
      *
-     * <p>The percentage is based only on endpoints that are usable or were ejected for their responses. If others, such
-     * as stopped endpoints, were counted too, the last usable endpoint could be ejected.
+     * <p>The percentage ignores endpoints that are down for other reasons. Otherwise, the last working endpoint could
+     * be ejected.
      *
-     * @param one the candidate
-     * @param all all endpoints of the upstream, including the candidate
-     * @param maxPercent the maximum percentage that may be ejected, from 0 to 100
+     * @param one the endpoint to eject
+     * @param all all endpoints of the upstream, including the endpoint to eject
+     * @param maxPercent the maximum percentage of ejected endpoints, from 0 to 100
      */
     public static boolean mayEject(EndpointHealth one, List<EndpointHealth> all, int maxPercent) {
         long aside =

@@ -3,14 +3,16 @@ package io.scrimplb.proxy.health;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Limits an application's retries so that they don't worsen an overload. As in Finagle and Linkerd, the budget is a
- * fifth of the requests plus a fixed allowance for quiet applications. Connection failures don't count, because the
- * application received nothing. Thread-safe and lock-free; a few extra retries may be allowed when a window ends.
+ * Limits an application's retries so that they do not worsen an overload. Every five requests earn one retry, as in
+ * Finagle and Linkerd. A fixed allowance is added, so that quiet applications can retry too. A retry after a failed
+ * connection attempt is free, because the application received nothing.
+ *
+ * <p>Thread-safe and lock-free. A race at the end of a counting window may allow a few extra retries.
  */
 public final class RetryBudget {
     static final long WINDOW_NANOS = 10_000_000_000L;
 
-    /** Number of retries per window that are always allowed, equal to 5 per second. */
+    /** The minimum retry budget for each 10-second window. */
     static final int FLOOR = 50;
 
     /** Number of requests that earn one retry. */
@@ -24,8 +26,8 @@ public final class RetryBudget {
     /**
      * Takes one retry from the budget.
      *
-     * @param requests number of requests to the application so far
-     * @return false if it is used up
+     * @param requests the application's total number of requests so far
+     * @return false if the budget is used up
      */
     public boolean take(long requests, long nowNanos) {
         if (!begun || nowNanos - begunNanos > WINDOW_NANOS) {

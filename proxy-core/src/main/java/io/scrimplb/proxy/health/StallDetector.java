@@ -3,13 +3,11 @@ package io.scrimplb.proxy.health;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Detects that an endpoint is stalled, meaning that requests are waiting and no responses are arriving. Event loops
- * report long waits and every response. New requests avoid a stalled endpoint where possible, and after a short delay
- * it is probed in the background.
+ * Detects a stalled endpoint: one that has pending requests but sends no responses. A stalled endpoint is avoided where
+ * possible, and is probed in the background after a short delay.
  *
- * <p>A healthy endpoint also looks stalled if its only request is slow, but it answers the probe. (A single-worker
- * server answers once the slow request is done.) After a successful probe, stall detection is suspended for a period
- * that grows each time.
+ * <p>A single slow request can cause a false alarm. If the probe succeeds, stall detection is suspended for a while.
+ * Each further false alarm lengthens the suspension.
  *
  * <p>Thread-safe and lock-free. Times are {@link System#nanoTime()} values.
  */
@@ -17,15 +15,12 @@ public final class StallDetector {
     /** Minimum wait that counts as a stall. Most garbage collection pauses are shorter. */
     static final long LEAST_WAIT_NANOS = 100_000_000L;
 
-    /**
-     * A request must wait at least this many times the endpoint's typical response time before the endpoint counts as
-     * stalled.
-     */
+    /** Minimum wait that counts as a stall, as a multiple of the endpoint's typical response time. */
     static final int USUAL_FACTOR = 4;
 
     /**
-     * If an endpoint seems stalled but answers a probe, stall detection is suspended for a while. This is the length of
-     * the first suspension.
+     * How long stall detection is suspended after the first false alarm. A false alarm means that the endpoint seemed
+     * stalled but answered a probe.
      */
     static final long FIRST_TRUST_NANOS = 1_000_000_000L;
 
@@ -60,8 +55,8 @@ public final class StallDetector {
      * Records how long a request has been waiting for its response.
      *
      * @param usualNanos the endpoint's typical response time, or 0 if unknown
-     * @return true if the endpoint is stalled and nobody is probing it yet. The caller must then have it probed until
-     *     {@link #endWatch} returns true
+     * @return true if the endpoint is stalled and the caller must start probing it. Probing must continue until {@link
+     *     #endWatch} returns true
      */
     public boolean waiting(long waitedNanos, long usualNanos, long nowNanos) {
 
@@ -89,7 +84,7 @@ public final class StallDetector {
     /**
      * Records that the endpoint closed a connection without responding.
      *
-     * @return whether the caller must have the endpoint probed, as for {@link #waiting}
+     * @return true if the caller must start probing the endpoint
      */
     public boolean reset(long nowNanos) {
         if (!isTrusted(nowNanos)) {
@@ -101,14 +96,15 @@ public final class StallDetector {
         return beginWatch();
     }
 
-    /** Whether a connection was {@link #reset} since the last response. */
+    /** Returns whether the endpoint has unexpectedly closed a connection since its last response. */
     public boolean isBroken() {
         return broken;
     }
 
     /**
-     * Called by the task that probes a stalled endpoint when it wants to finish. Returns true if it may, or false if
-     * the endpoint is still stalled and the task must continue.
+     * Tries to end the background probing of the endpoint.
+     *
+     * @return false if the endpoint is still stalled and the caller must keep probing
      */
     public boolean endWatch() {
         watched.set(false);

@@ -1,9 +1,12 @@
 package io.scrimplb.proxy.health;
 
-/** How suitable an endpoint is for a new request, from worst to best. Balancers choose among the endpoints with the best standing. */
+/**
+ * Rates an endpoint's ability to take a new request. The constants are ordered from worst to best. Only the best-rated
+ * endpoints are considered for a request.
+ */
 public enum Standing {
     /**
-     * The endpoint must not be chosen even if there is no other, for example because it is out of service, paused or
+     * The endpoint must never be chosen, not even as a last resort. For example, it is out of service, paused or
      * asleep.
      */
     EXCLUDED,
@@ -14,8 +17,12 @@ public enum Standing {
     /** The endpoint is waiting for the result of its first health check. */
     UNCHECKED,
     /**
-     * The endpoint is not failing a health check, but there is another reason to avoid it. Its member may be leaving or
-     * suspected of having failed, or the endpoint may have been ejected for bad responses or a full listen backlog.
+     * The endpoint is not failing health checks, but should be avoided for one of these reasons:
+     *
+     * <ul>
+     * <li>Its backend is leaving the cluster or may have failed.
+     * <li>It was ejected because of bad responses or a full listen backlog.
+     * </ul>
      */
     DOUBTED,
     FIT;

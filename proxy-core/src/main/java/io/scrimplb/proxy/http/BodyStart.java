@@ -3,17 +3,20 @@ package io.scrimplb.proxy.http;
 import io.netty.buffer.ByteBuf;
 
 /**
- * Classifies a request body by whether a server could mistake it for a request.
+ * Tells whether a request body could be used for request smuggling.
  *
- * <p>If the application does not read the body, simple HTTP/1.1 servers such as Python's {@code http.server} parse it
- * as the next request on the connection (RFC 9112, 9.3). A client could use this to smuggle a request past the proxy's
- * filters. The attack works only if the body starts like an HTTP method, so only the first bytes are inspected.
+ * <p>Simple HTTP/1.1 servers, such as Python's {@code http.server}, parse an unread body as the next request (RFC 9112,
+ * 9.3). That request would bypass the proxy's filters. The attack requires a body that starts like an HTTP method, so
+ * only the first bytes are inspected.
  */
 public enum BodyStart {
     /** The first bytes have not arrived yet. */
     UNKNOWN,
 
-    /** There is no body, or it cannot be a request. That includes chunked bodies, which begin with a number. */
+    /**
+     * The body is absent or cannot be mistaken for a request. Chunked bodies are harmless, because they begin with a
+     * number.
+     */
     HARMLESS,
 
     /**
@@ -48,8 +51,8 @@ public enum BodyStart {
     }
 
     /**
-     * Returns whether a character is whitespace. This includes the non-ASCII whitespace of ISO 8859-1, at which Python
-     * also splits a request line.
+     * Returns whether a character is whitespace. Like Python's request parser, this includes the non-ASCII spaces of
+     * ISO 8859-1.
      */
     private static boolean isBlank(int c) {
         return Character.isWhitespace(c) || c == 0x85 || c == 0xa0;

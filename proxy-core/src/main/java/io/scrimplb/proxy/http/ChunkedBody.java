@@ -10,9 +10,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Reads and writes chunked bodies (RFC 9112, 7.1).
  *
- * <p>When reading, this class decides which bytes to forward. Usually all bytes are forwarded, and nothing is copied.
- * Chunk extensions are always dropped. Trailer fields are forwarded only if the caller asks for them and they are
- * allowed.
+ * <p>Input is normally forwarded without copying. Chunk extensions and forbidden trailer fields are dropped. The caller
+ * chooses whether to forward the other trailer fields.
  */
 public final class ChunkedBody {
     /** Maximum number of hex digits in a chunk size, which allows 60 bits. */
@@ -22,9 +21,8 @@ public final class ChunkedBody {
     private static final int MAX_EXTENSION_BYTES = 256;
 
     /**
-     * Limits how far the total size of a body's chunk extensions may exceed the size of its data. Extensions do not
-     * count towards the body size limit, so a client could otherwise send 256 uncounted bytes with each data byte
-     * (CVE-2023-39326; Go uses the same fix).
+     * The total size of a body's chunk extensions may exceed the size of its data by at most this amount. Extensions
+     * need their own limit because the body size limit ignores them (CVE-2023-39326).
      */
     private static final int MAX_EXTENSION_EXCESS_BYTES = 16 * 1024;
 
@@ -70,8 +68,8 @@ public final class ChunkedBody {
     private @Nullable ByteArrayOutputStream trailers;
     private byte[] allowedTrailers = TrailerFields.NONE;
 
-    // The output of the current take() call. It is the input range from runStart to runEnd for as long as that range
-    // has no gaps. Once bytes in between are dropped, the output is collected in "copy".
+    // take() normally returns a slice of its input, from runStart to runEnd. If the output is not contiguous, it is
+    // assembled in "copy" instead.
     private int runStart;
     private int runEnd;
     private @Nullable ByteBuf copy;
@@ -122,8 +120,8 @@ public final class ChunkedBody {
     }
 
     /**
-     * Returns the permitted trailer lines once the body is complete. The result is empty if they were already forwarded
-     * with the last chunk.
+     * Returns the trailer lines that still have to be forwarded, with forbidden fields removed. Call this after the
+     * body is complete.
      */
     public byte[] trailers() {
         return allowedTrailers;
@@ -335,9 +333,8 @@ public final class ChunkedBody {
     }
 
     /**
-     * Returns the buffer into which output is copied, creating it on first use with the output so far. Output is
-     * normally a slice of the input, but must be copied once something in the middle is dropped, such as a chunk
-     * extension.
+     * Copies the output so far into a separate buffer, and returns that buffer. This is needed when the output can no
+     * longer be one slice of the input, for example after dropping a chunk extension.
      */
     private ByteBuf copyOut(ByteBuf in, ByteBufAllocator allocator) {
         ByteBuf created = copy;

@@ -4,8 +4,8 @@ import java.util.Iterator;
 import java.util.List;
 
 /**
- * Steps through the cookies of a request, and copies only those that the caller asks for. HTTP/2 clients may send each cookie in a line
- * of its own (RFC 9113, 8.2.3). Not thread-safe.
+ * Iterates over a request's cookies, creating strings only on demand. Supports multiple {@code Cookie} headers, which
+ * HTTP/2 clients may send (RFC 9113, 8.2.3). Not thread-safe.
  */
 public final class Cookies {
     private final Iterator<String> lines;

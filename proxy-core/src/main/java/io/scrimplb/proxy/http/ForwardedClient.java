@@ -16,9 +16,8 @@ public final class ForwardedClient {
     private static final InetAddress UNKNOWN = NetUtil.createInetAddressFromIpAddressString("0.0.0.0");
 
     /**
-     * The address that Cloudflare puts in {@code X-Forwarded-For} when a request comes from another customer's Worker
-     * script. It is never treated as a trusted proxy, even if Cloudflare's networks are trusted. Anyone can run a
-     * Worker, and could use it to forge the earlier addresses in the header.
+     * The address that represents Cloudflare Workers in {@code X-Forwarded-For}. Anyone can run a Worker and forge that
+     * header. So this address is never trusted, even when the rest of Cloudflare is.
      */
     private static final InetAddress CLOUDFLARE_WORKER =
             NetUtil.createInetAddressFromIpAddressString("2a06:98c0:3600::103");
@@ -29,15 +28,15 @@ public final class ForwardedClient {
     private ForwardedClient() {}
 
     /**
-     * Returns the address of the client that originally sent a request.
+     * Returns the original client's address.
      *
-     * <p>Each proxy appends its peer's address to {@code X-Forwarded-For}, so the client is the last entry that is not
-     * a trusted proxy. Earlier entries may be forged. {@code X-Real-IP} is used only if there is no {@code
-     * X-Forwarded-For}, because many proxies pass it on unchecked.
+     * <p>The {@code X-Forwarded-For} list is read from right to left, skipping trusted proxies. The next entry is the
+     * client, and anything further left may be forged. The {@code X-Real-IP} header is only a fallback, because many
+     * proxies do not sanitize it.
      *
-     * @param trusted the networks whose headers are trusted
-     * @param peer the direct sender, which is returned if it is untrusted or sends neither header
-     * @return the client address, or 0.0.0.0 if the client's entry is not a valid address
+     * @param trusted the networks of the trusted proxies
+     * @param peer the direct sender. It counts as the client if it is untrusted or sends neither header
+     * @return the client's address, or 0.0.0.0 if that address is malformed
      */
     public static InetAddress of(RequestHead head, TrustedNetworks trusted, InetAddress peer) {
         if (!trusted.contains(peer)) {

@@ -81,7 +81,7 @@ public final class HeaderEdit {
                         : Ascii.equals(b, nameStart, nameEnd, name));
     }
 
-    /** Returns whether applying {@code later} afterwards cancels this edit. */
+    /** Returns whether the given later edit would undo this edit. */
     boolean isUndoneBy(HeaderEdit later) {
         return later.replaces && later.name.equals(name);
     }

@@ -67,8 +67,8 @@ public final class HeaderEdits {
     }
 
     /**
-     * Bans identity headers, such as {@code Remote-User}, from the request's trailers. They are removed there even if
-     * the sender is trusted to send them as ordinary headers.
+     * Causes identity headers, such as {@code Remote-User}, to be removed from the request's trailers. Not even a
+     * trusted proxy may send them as trailers.
      */
     public void guardTrailer(IdentityHeaders forbidden) {
         identity = forbidden;
@@ -81,16 +81,14 @@ public final class HeaderEdits {
     }
 
     /**
-     * Reserves cookie names for the proxy. After this call, neither the application nor a later edit can set a cookie
-     * whose name starts with one of {@code beginnings}. See {@link #dropReserved}.
+     * Reserves the given cookie name prefixes for the proxy. Applications and later header edits can no longer set
+     * cookies with these prefixes. See {@link #dropReserved}.
      */
     public void reserveCookies(List<String> beginnings) {
         reservedCookies = beginnings;
     }
 
-    /**
-     * Drops each {@code Set-Cookie} header of an application's response that uses a cookie name reserved for the proxy.
-     */
+    /** Drops any {@code Set-Cookie} header whose cookie name is reserved for the proxy. */
     public void dropReserved(HeaderLines lines) {
         for (int i = 0; !reservedCookies.isEmpty() && i < lines.count; i++) {
             if (setsReservedCookie(lines.bytes, lines.nameStart[i], lines.nameEnd[i], lines.valueEnd[i])) {

@@ -4,8 +4,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
- * Classifies the headers that the proxy treats specially. Kinds are integers so that a parsed head can be stored in
- * primitive arrays.
+ * Classifies the headers that the proxy treats specially. Each kind of header has an {@code int} constant, so that
+ * parse results fit in primitive arrays.
  */
 public final class HeaderField {
     private static final String NTLM = "ntlm";
@@ -36,16 +36,18 @@ public final class HeaderField {
     public static final int X_FORWARDED_PORT = 13;
     public static final int X_REQUEST_ID = 14;
 
-    /** {@code Forwarded} and other {@code X-Forwarded-*}. Only forwarded for trusted peers. */
+    /**
+     * The {@code Forwarded} header, or an {@code X-Forwarded-*} header that has no constant of its own. It is passed on
+     * only if it comes from a trusted peer.
+     */
     public static final int OTHER_FORWARDING = 15;
 
     public static final int ACCEPT = 16;
     public static final int USER_AGENT = 17;
 
     /**
-     * A disguised spelling of a sensitive header, such as {@code X_Real.IP} for {@code X-Real-IP}. It is never
-     * forwarded. CGI, WSGI and PHP turn both spellings into {@code HTTP_X_REAL_IP}, so a client could use it to forge
-     * the real header.
+     * A disguised spelling of a sensitive header, such as {@code X_Real.IP} for {@code X-Real-IP}. CGI, WSGI and PHP
+     * treat both spellings as the same header. To prevent spoofing, disguised headers are never forwarded.
      */
     public static final int LOOK_ALIKE = 18;
 
@@ -191,8 +193,8 @@ public final class HeaderField {
     }
 
     /**
-     * Returns whether a header is kept even if {@code Connection} lists it. Listed headers are normally removed, which
-     * a client could abuse to strip a header such as {@code X-Forwarded-For}.
+     * Returns whether to keep a header even if {@code Connection} lists it. Proxies normally remove the listed headers.
+     * A client could abuse that rule to strip a header such as {@code X-Forwarded-For}.
      */
     public static boolean protectedFromConnection(int kind) {
         return switch (kind) {
@@ -281,9 +283,8 @@ public final class HeaderField {
     }
 
     /**
-     * Returns whether a {@code WWW-Authenticate} value offers NTLM or Negotiate. The whole value is searched because it
-     * may list several schemes. A false positive is harmless, since it only keeps one endpoint connection from being
-     * shared between clients.
+     * Returns whether a {@code WWW-Authenticate} value offers NTLM or Negotiate. The value may list several schemes, so
+     * a substring search is used. At worst, a false match reserves an endpoint connection for a single client.
      */
     static boolean offersConnectionLogin(byte[] b, int start, int end) {
         return Ascii.contains(b, start, end, NTLM) || Ascii.contains(b, start, end, NEGOTIATE);

@@ -189,7 +189,7 @@ public final class HeaderLines {
             keepAlive = true;
         } else if (Ascii.equals(bytes, from, to, "close")) {
             close = true;
-            // Every token in Connection names a header to drop, so a header named "Close" must be dropped too.
+            // The Connection header lists the names of headers to drop. Even "close" counts as such a name.
             namesFields = true;
         } else {
             close |= Ascii.listHas(bytes, from, to, "close");

@@ -1,11 +1,11 @@
 package io.scrimplb.proxy.http;
 
 /**
- * Checks {@code host[:port]} (RFC 3986, 3.2.2 and 3.2.3). Strict, because applications may use the value unchecked in links, look-ups
- * and cache keys.
+ * Validates {@code host[:port]} strings (RFC 3986, 3.2.2 and 3.2.3). The rules are strict, because applications often
+ * trust the host when building links and cache keys.
  *
- * <p>Names consist of letters, digits and {@code - . _ ~}, without empty labels except after a trailing dot (RFC 1034, 3.1).
- * Percent-encoding, user information and IPv6 zones are refused.
+ * <p>A name may contain letters, digits and {@code - . _ ~}. It may end with a dot, but may not start with a dot or
+ * contain two in a row (RFC 1034, 3.1). Percent-encoding, user information and IPv6 zones are rejected.
  */
 public final class HostSyntax {
     private static final int MAX_PORT = 65535;
@@ -14,7 +14,7 @@ public final class HostSyntax {
 
     private HostSyntax() {}
 
-    /** Index after the host that starts at {@code from}, or -1 if it is invalid. */
+    /** Parses a host starting at {@code from}. Returns the index just past its end, or -1 if the host is invalid. */
     public static int hostEnd(byte[] b, int from, int to) {
         if (from == to) {
             return -1;

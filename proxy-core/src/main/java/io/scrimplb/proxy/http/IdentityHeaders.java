@@ -8,12 +8,12 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * The request headers that applications trust blindly to identify the user or override the path, such as {@code
- * Remote-User} and {@code X-Original-URL}. Headers that an application can verify, such as {@code Authorization}, do
- * not belong here. Immutable.
+ * Request headers that applications trust without verification. Some identify the user ({@code Remote-User}), and
+ * others override the path ({@code X-Original-URL}). {@code Authorization} is not included, because applications verify
+ * it. Immutable.
  *
- * <p>The proxy strips these headers from every client request, so that they cannot be forged. It does so even on public
- * routes, because the same program may also serve a route that requires a login.
+ * <p>To prevent forgery, the proxy strips these headers from client requests. It does so even on public routes, because
+ * the same application may also serve protected routes.
  */
 public final class IdentityHeaders {
     /** The kind of peer that sent a request. */
@@ -22,9 +22,9 @@ public final class IdentityHeaders {
         CLIENT,
 
         /**
-         * A parent load balancer. It is trusted to send the built-in identity headers, because every load balancer
-         * strips those from client requests. Additional headers from the local configuration are not trusted, because
-         * the parent may have passed on a client's forged values.
+         * A parent load balancer. It may send the built-in identity headers, because every load balancer strips them
+         * from client requests. It may not send custom identity headers. The parent might not know about custom
+         * headers, and could have let a forged value through.
          */
         PARENT,
 
@@ -90,9 +90,8 @@ public final class IdentityHeaders {
             "X-Ssl-Client-Verify");
 
     /**
-     * Headers that override the request path. Some frameworks route by these headers, so a request for a public path
-     * could reach a protected page (CVE-2018-14773). The first entry is the header that the proxy itself sends to file
-     * servers and child load balancers.
+     * Headers that override the request path in some frameworks. An attacker could request a public path and use such a
+     * header to reach a protected page (CVE-2018-14773). The list also includes Scrimp's internal {@code FILE_HEADER}.
      */
     private static final List<String> PATH = List.of(
             LocalContent.FILE_HEADER,
@@ -143,13 +142,13 @@ public final class IdentityHeaders {
     }
 
     /**
-     * Returns whether the header named in the byte range is an identity header that {@code sender} may not send.
+     * Returns true if a header carries a user's identity and {@code sender} is not trusted to set it.
      *
      * <p>{@linkplain HeaderField#isSpellingOf Alternative spellings}, such as {@code Remote_User} for {@code
-     * Remote-User}, are forbidden for every sender. Even a trusted proxy may have let them through from a client.
+     * Remote-User}, are always forbidden. Even a trusted proxy may have forwarded them from a client without noticing.
      *
-     * @param start index of the first byte of the header's name
-     * @param end index after its last byte
+     * @param start the start index of the header name
+     * @param end the end index of the header name, exclusive
      */
     boolean forbids(Sender sender, byte[] b, int start, int end) {
         if (end - start >= names.length) {

@@ -198,12 +198,12 @@ public record LocalReply(
     }
 
     /**
-     * The whole response in HTTP/1.1 form.
+     * Encodes this reply as a complete HTTP/1.1 response.
      *
      * @param json whether the client prefers JSON to HTML
-     * @param requestId letters, digits and the like only
+     * @param requestId the request ID, which must contain no characters that need escaping
      * @param keepAlive whether the connection stays open
-     * @param withBody false for the response to HEAD, which has the same Content-Length but no body
+     * @param withBody false for a HEAD request. The body is then omitted, but Content-Length is unchanged
      */
     public byte[] render(boolean json, String requestId, boolean keepAlive, boolean withBody) {
         if (body == null) {

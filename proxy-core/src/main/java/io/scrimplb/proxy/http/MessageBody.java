@@ -5,8 +5,8 @@ import io.netty.buffer.ByteBufAllocator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the end of a message body (RFC 9112, 6.3; RFC 9113, 8.1) and converts it to raw data or chunks for the
- * receiver. Instances are reused and are not thread-safe.
+ * Reads a message body and detects where it ends (RFC 9112, 6.3; RFC 9113, 8.1). The body is forwarded either as plain
+ * data or with chunked encoding. Instances are reused and are not thread-safe.
  */
 public final class MessageBody {
     private enum Kind {
@@ -96,10 +96,10 @@ public final class MessageBody {
     }
 
     /**
-     * Drops each trailer field whose name is set or removed by a header edit, so that a trailer cannot undo the edit.
-     * Call this after choosing the kind of body, for example with {@code chunked}.
+     * Drops any trailer field that has the same name as a replaced or removed header. Otherwise, a sender could use
+     * trailers to bypass the header edits. Call this after a setup method such as {@code chunked()}.
      *
-     * @param ofHeader the header edits, or null; must not change until the body ends
+     * @param ofHeader the header edits, or null. They must not change until the body ends
      */
     public void editTrailers(@Nullable HeaderEdits ofHeader) {
         edits = ofHeader;

@@ -41,8 +41,8 @@ public final class MessageExcerpt {
     }
 
     /**
-     * Sanitizes text that may quote a message, for use in logs and terminals. The result is one line of printable
-     * ASCII, truncated if necessary.
+     * Makes untrusted text safe for logs and terminals. The result is one line of printable ASCII, truncated if
+     * necessary.
      */
     public static String ofText(String text) {
         boolean clean = text.length() <= MAX_TEXT_CHARS && text.chars().allMatch(c -> c >= ' ' && c < 0x7f);

@@ -8,13 +8,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Parses a request head (RFC 9112, 3 and 5). Refuses every head that two programs could understand differently. The fields refer to
- * positions in {@link #bytes}, and are valid until the next {@link #parse}. Each event loop uses one object for all its requests.
+ * Parses a request head (RFC 9112, 3 and 5), and rejects anything ambiguous. The fields are indexes into {@link
+ * #bytes}, valid until the next call to {@link #parse}. Each event loop reuses one instance for all requests.
  */
 public final class RequestHead {
     private static final int MAX_METHOD_BYTES = 24;
 
-    /** The methods whose requests normally have a body: those of RFC 9110, PATCH, QUERY, and the frequent ones of WebDAV. */
+    /**
+     * The methods that normally have a request body. Besides POST and PUT (RFC 9110), the list covers common extensions
+     * such as WebDAV.
+     */
     private static final String[] METHODS_WITH_BODY = {
         "POST", "PUT", "PATCH", "QUERY", "PROPFIND", "PROPPATCH", "REPORT", "SEARCH", "LOCK"
     };
@@ -40,14 +43,16 @@ public final class RequestHead {
     public int minorVersion;
 
     /**
-     * Start index of the path, which excludes the query. It equals {@code pathEnd} if the request target has no path.
+     * Start index of the path. Equals {@code pathEnd} if the request target has no path. The query is not part of the
+     * path.
      */
     public int pathStart;
 
     public int pathEnd;
 
     /**
-     * Start index of the host name, which excludes the port. It equals {@code hostEnd} if the request names no host.
+     * Start index of the host name. Equals {@code hostEnd} if the request has no host. The port is not part of the
+     * name.
      */
     public int hostStart;
 
@@ -78,16 +83,16 @@ public final class RequestHead {
     public int upgradeLine;
     public int requestIdLine;
 
-    /**
-     * Whether all header lines could be parsed. If so, {@link #prefersJson} can choose the format of the error reply
-     * even though the request is rejected.
-     */
+    /** Whether all header lines could be parsed. If so, {@link #prefersJson} works even for an invalid request. */
     public boolean complete;
 
-    /** Whether the request has a {@code CDN-Loop} header, which lists the proxies that it has passed. */
+    /** Whether the request has a {@code CDN-Loop} header, meaning that it has already been through a proxy. */
     public boolean passedOthers;
 
-    /** Whether the head was converted from HTTP/2 or HTTP/3. The body then ends with the stream. Set after {@link #parse}. */
+    /**
+     * Whether the request arrived over HTTP/2 or HTTP/3, where the end of the stream marks the end of the body. Set
+     * after {@link #parse}.
+     */
     public boolean http2;
 
     /** Whether the request used HTTP/3. Only logging distinguishes it from HTTP/2. */
@@ -152,8 +157,8 @@ public final class RequestHead {
     }
 
     /**
-     * Removes identity headers, such as {@code Remote-User}, that {@code sender} is not trusted to send. The head must
-     * be valid. Call this before changing the path, because removing a header causes the head to be parsed again.
+     * Removes untrusted identity headers, such as {@code Remote-User}. The head must be valid. Call this before
+     * changing the path, because this method may parse the head again.
      */
     public void removeIdentity(IdentityHeaders identity, IdentityHeaders.Sender sender) {
         int end = length;
@@ -171,8 +176,8 @@ public final class RequestHead {
     }
 
     /**
-     * Parses the already validated bytes in {@code head} into {@code target}, which may be this object. Parsing resets
-     * the HTTP/2 and HTTP/3 flags, so they are restored from this object afterwards.
+     * Reparses already validated bytes into {@code target}, which may be this object. The HTTP/2 and HTTP/3 flags are
+     * carried over.
      */
     private void parseInto(RequestHead target, byte[] head, int headLength) {
         boolean wasHttp2 = http2;
@@ -270,9 +275,9 @@ public final class RequestHead {
     }
 
     /**
-     * Returns whether the requested protocol upgrade is allowed. The request must name a single protocol, which must
-     * not be HTTP or TLS. After an upgrade to either of those, the client could send requests for other paths and hosts
-     * without the proxy seeing them. Any method is allowed, since Docker and Kubernetes upgrade with POST.
+     * Returns whether the protocol upgrade is allowed. The request must name exactly one protocol. Upgrades to HTTP or
+     * TLS are refused, because they would let the client smuggle requests past the proxy. The request method does not
+     * matter; Docker and Kubernetes use POST.
      */
     private boolean mayUpgrade() {
         int from = lines.valueStart[upgradeLine];
@@ -350,9 +355,7 @@ public final class RequestHead {
         pathEnd = at;
     }
 
-    /**
-     * Returns the request path, which is forwarded in this form unless a filter rewrites it. The head must be valid.
-     */
+    /** Returns the request path, before any rewriting by filters. The head must be valid. */
     public RequestPath path() {
         if (path == null) {
             path = hasPath() ? RequestPath.of(text(pathStart, pathEnd)) : RequestPath.ROOT;
@@ -369,14 +372,12 @@ public final class RequestHead {
     }
 
     /**
-     * Replaces the path with its {@linkplain RequestPath#normalised normalised form}, which the application then
-     * receives.
+     * Replaces the path with its {@linkplain RequestPath#normalised normalised form}.
      *
-     * <p>A signed S3 request keeps its path, because a change would break the signature. Faking a signature gains an
-     * attacker nothing, because routes and filters still check every interpretation of the path.
+     * <p>Signed S3 requests are exempt, because a changed path would break the signature. The exemption is safe even
+     * with a fake signature, since routes and filters check every interpretation of the path.
      *
-     * <p>A path that {@linkplain RequestPath#mayLoseSegments() might lose segments}, such as {@code /a/../b}, is
-     * normalised even if the request is signed.
+     * <p>Paths such as {@code /a/../b} are never exempt; see {@link RequestPath#mayLoseSegments()}.
      */
     public void normalisePath() {
         RequestPath sent = path();
@@ -384,7 +385,8 @@ public final class RequestHead {
         if (normal.text().equals(sent.text()) || (isSignedForS3() && !sent.mayLoseSegments())) {
             return;
         }
-        // Write the shorter path so that it ends where the old one did. The rest of the head can then stay in place.
+        // The normalised path may be shorter. Right-align it in the old path's space, so that the following bytes need
+        // not move.
         byte[] text = normal.text().getBytes(StandardCharsets.ISO_8859_1);
         pathStart = pathEnd - text.length;
         System.arraycopy(text, 0, bytes, pathStart, text.length);

@@ -17,25 +17,25 @@ import org.jspecify.annotations.Nullable;
 /**
  * The path of a request, without its query. Routes, filters and the file server all interpret paths through this class.
  *
- * <p>Applications disagree about what a path means: Tomcat reads {@code ..;} as the parent directory, Node reads a
- * backslash as a slash, and some frameworks decode twice. An attacker can use such a difference to pass a rule with a
- * path that the application then understands as a protected one. This class therefore provides several views of a path:
+ * <p>Applications disagree about what a path means. Tomcat reads {@code ..;} as the parent directory, Node reads a
+ * backslash as a slash, and some frameworks decode twice. An attacker could craft a path that looks public to the proxy
+ * but leads to a protected page. To prevent that, this class provides three views of a path:
  *
  * <ul>
- *   <li>The {@linkplain #normalised normalised} form is what the application gets whenever a route or a filter depends
- *       on the path. Reserved characters stay encoded in it, so applications can still disagree about them.
- *   <li>A <em>reading</em> is one way in which some application may understand the path. For example, the readings of
- *       {@code /a/..;/b} include {@code /b}. A routing or filtering decision is safe only if it is the same for
- *       {@linkplain #anyReading every reading}; otherwise the request is refused as {@link #AMBIGUOUS}.
- *   <li>An {@linkplain #aliases alias} is another name for the same resource, such as {@code /admin} for
- *       {@code /index.php/admin}. Aliases matter only to filters that protect a path.
+ * <li>The {@linkplain #normalised normalised} path is forwarded to the application whenever a route or filter depends
+ * on the path. Normalising does not decode reserved characters, so some ambiguity remains.
+ * <li>A <em>reading</em> is one possible interpretation of the path. For example, {@code /b} is a reading of {@code
+ * /a/..;/b}. {@linkplain #anyReading All readings} must select the same route and filters. Otherwise the request is
+ * refused as {@link #AMBIGUOUS}.
+ * <li>An {@linkplain #aliases alias} is another name for the same resource. For example, {@code /admin} is an alias of
+ * {@code /index.php/admin}. Aliases matter only to filters that protect a path.
  * </ul>
  *
- * <p>Finding all readings of a long path is expensive, and a rule usually looks only at its start. Callers therefore
- * pass a {@linkplain #reach reach}, which is the number of leading bytes that their rules compare.
+ * <p>Analysing a long path is expensive, and most rules compare only a prefix. Callers therefore specify how many
+ * leading bytes they need. This number is called the {@linkplain #reach reach}.
  *
- * <p>In the strings of this class, each character stands for one byte, unless a method says otherwise. An instance
- * belongs to one request, and must be used by one thread at a time.
+ * <p>Strings hold one byte per character unless a method says otherwise. An instance belongs to one request and is not
+ * thread-safe.
  */
 public final class RequestPath {
     /** The path {@code /}. It is also used for the request target {@code *} and for a target without a path. */
@@ -55,22 +55,20 @@ public final class RequestPath {
     private static final int MAX_READINGS = 64;
 
     /**
-     * Limits the work of finding all interpretations of one path, so that a crafted path cannot occupy an event loop.
-     * Work is measured as the total {@link #cost} of all scans. A path that needs more is rejected as ambiguous.
+     * The maximum total {@link #cost} of finding all interpretations of one path. A more expensive path is rejected as
+     * ambiguous, so that a crafted path cannot tie up an event loop.
      */
     private static final int MAX_WORK = 32 * 1024;
 
     /**
-     * Roughly how many times each interpretation of a path is scanned, for the purpose of limiting the work per
-     * request. The scans shorten the path, select transformations, find aliases and match rules. Each transformation
-     * that is applied adds one more scan.
+     * The base cost of examining one interpretation of a path, measured in scans of the path. Each transformation adds
+     * one more scan. The total cost is limited by {@code MAX_WORK}.
      */
     private static final int PASSES_PER_READING = 3;
 
     /**
-     * Maximum length of a path that is analysed for ambiguity. A longer path is treated as ambiguous, because analysing
-     * it would exceed {@link #MAX_WORK}. The length is measured after dropping the parts that no route or filter looks
-     * at.
+     * Maximum number of path bytes to analyse, chosen to stay within {@link #MAX_WORK}. Bytes that no route or filter
+     * examines do not count. A path that exceeds the limit is treated as ambiguous.
      */
     private static final int MAX_READING_BYTES = MAX_WORK / 16;
 
@@ -99,14 +97,13 @@ public final class RequestPath {
     private static final HexFormat HEX = HexFormat.of().withUpperCase();
 
     /**
-     * A transformation that some applications apply to a path, such as decoding it.
+     * A transformation that some applications apply to a path, such as decoding.
      *
-     * <p>The lists of transformations are nested in this record so that they are created lazily. {@linkplain
-     * #isPlain(byte[], int, int) Simple} paths never need them.
+     * <p>The static lists of steps are declared in this record so that they are initialized lazily.
      *
-     * @param triggers the transformation is tried only if the path contains one of these characters. A slash stands for
-     *     {@code //}, and a dot for {@code /.}
-     * @param edit transforms the bytes of a path in place, and returns the new length
+     * @param triggers the step is tried only if the path contains one of these characters. A slash counts only after
+     *     another slash, and so does a dot
+     * @param edit transforms a path in place and returns the new length
      */
     private record Step(String triggers, ToIntFunction<byte[]> edit) {
         private static final String BLANKS =
@@ -120,8 +117,8 @@ public final class RequestPath {
                 new Step("/", RequestPath::completeShare));
 
         /**
-         * The transformations that an application might apply to any path. The possible interpretations of a path are
-         * found by applying these and {@link #FOR_HOST} any number of times, in any order.
+         * Transformations that an application might apply to any path. To find all interpretations of a path, we try
+         * every sequence of steps from this list and from {@link #FOR_HOST}.
          */
         static final List<Step> GENERAL = List.of(
                 new Step("%", path -> decode(path, b -> true)),
@@ -145,8 +142,8 @@ public final class RequestPath {
 
     private final String text;
 
-    // The following fields are computed on first use. Only ROOT is shared between threads, and a race is harmless
-    // there, because every thread computes the same immutable values.
+    // The following fields are computed lazily, without locking. Threads can race only on the shared ROOT instance, and
+    // they all compute the same immutable values.
     private @Nullable String decoded;
     private @Nullable String fullyDecoded;
     private @Nullable String beginning;
@@ -156,14 +153,14 @@ public final class RequestPath {
     private @Nullable List<Alias> aliases;
 
     /**
-     * The prefix length, in bytes, for which the cached {@link #readings} and {@link #aliases} were computed. To save
-     * work, only the start of a long path is analysed. The analysis is repeated if a caller needs a longer prefix.
+     * How many leading bytes of the path have been analysed. The cached {@link #readings} and {@link #aliases} cover
+     * only these bytes, and are recomputed if a caller needs more.
      */
     private int knownReach;
 
     /**
-     * The shortest prefix length, in bytes, at which this path turned out to be too complex to analyse. Analysing a
-     * longer prefix would fail too, so it is not attempted.
+     * The smallest {@code reach} for which the path was too complex to analyse. Larger values would fail too, so they
+     * are not tried.
      */
     private int failedReach = Integer.MAX_VALUE;
 
@@ -190,8 +187,8 @@ public final class RequestPath {
 
     /**
      * Returns whether the path in {@code bytes} is <em>plain</em>, meaning that all applications interpret it in the
-     * same way. A plain path contains no percent sign, semicolon or backslash, and no slash that is followed by a slash
-     * or a dot. Allocates nothing.
+     * same way. A plain path contains none of the following: {@code "%"}, {@code ";"}, a backslash, {@code "//"} or
+     * {@code "/."}. Does not allocate.
      */
     public static boolean isPlain(byte[] bytes, int from, int to) {
         for (int i = from; i < to; i++) {
@@ -207,9 +204,8 @@ public final class RequestPath {
     }
 
     /**
-     * Returns whether an application might treat the path in {@code bytes} as an {@linkplain #aliases alias} of another
-     * path. There are three such cases: a segment with a trailing dot ({@code /admin.}), an NTFS stream ({@code
-     * /a::$DATA}), and a path that contains {@code /index.php/}. Allocates nothing.
+     * Returns whether the path in {@code bytes} may have {@linkplain #aliases aliases}. Looks for a trailing dot in a
+     * segment ({@code /admin.}), an NTFS stream ({@code /a::$DATA}), or {@code /index.php/}. Does not allocate.
      */
     public static boolean mayHaveAliases(byte[] bytes, int from, int to) {
         int size = FRONT_CONTROLLER.length();
@@ -297,9 +293,9 @@ public final class RequestPath {
     }
 
     /**
-     * Decodes the path repeatedly until no percent escape or overlong UTF-8 sequence is left. For example, {@code
-     * %252F} becomes {@code /}. No segment is removed, so the result shows every name and separator that any
-     * application could find in the path.
+     * Decodes all percent escapes and overlong UTF-8 sequences, including nested ones. For example, {@code %252F}
+     * becomes {@code /}. Does not remove any segments. The result exposes everything that an application could decode
+     * from the path.
      */
     public String fullyDecoded() {
         String known = fullyDecoded;
@@ -311,9 +307,8 @@ public final class RequestPath {
     }
 
     /**
-     * Returns a prefix of this path on which all applications agree, however they interpret the rest. For example, the
-     * result for {@code /docs/a%2Fb} is {@code /docs/a}. All aliases of the path start with it too. The prefix may be
-     * empty.
+     * Returns the unambiguous start of this path, which may be empty. Every interpretation and every alias of the path
+     * begins with the result. For example, {@code /docs/a%2Fb} yields {@code /docs/a}.
      */
     public String beginning() {
         String known = beginning;
@@ -332,9 +327,9 @@ public final class RequestPath {
     }
 
     /**
-     * Returns whether all applications agree on the character at {@code index}, given that they agree on everything
-     * before it. This is false for a character that might be decoded or removed, such as a percent sign or a repeated
-     * slash.
+     * Returns whether all applications interpret the character at {@code index} in the same way. A percent sign or a
+     * repeated slash, for example, might be decoded or removed. The caller must already have checked all earlier
+     * characters.
      */
     private boolean isCertain(int index) {
         char c = text.charAt(index);
@@ -346,12 +341,14 @@ public final class RequestPath {
     }
 
     /**
-     * Returns how many leading bytes of this path must be checked for ambiguity before it is compared with the route or
-     * filter paths in {@code configured}.
+     * Returns how many leading bytes of this path must be checked for ambiguity. The result is the length of the
+     * longest configured path that could be affected, or 0 if there is none.
      *
-     * <p>The result is the length of the longest configured path that starts with this path's {@link #beginning
-     * unambiguous prefix}, ignoring case, or 0 if there is none. Ambiguity cannot affect the other configured paths.
-     * For example, {@code /docs/a%2Fb} never matches {@code /admin}, however it is decoded.
+     * <p>Only paths that start with the {@link #beginning unambiguous prefix} can be affected. For example, every
+     * interpretation of {@code /docs/a%2Fb} starts with {@code /docs}, so a rule for {@code /admin} does not matter.
+     * Case is ignored.
+     *
+     * @param configured the paths of routes or filters
      */
     public int reach(List<String> configured) {
         int reach = 0;
@@ -365,15 +362,12 @@ public final class RequestPath {
     }
 
     /**
-     * Returns whether {@code test} accepts any of the ways in which an application might interpret this path. For
-     * example, {@code /a/..;/b} is also tested as {@code /b}.
+     * Returns whether any interpretation of this path matches {@code test}. For example, {@code /a/..;/b} is also
+     * tested as {@code /b}. Also returns true if there are too many interpretations to check.
      *
-     * <p>The result is also true if there are too many interpretations to check. Write {@code test} so that true means
-     * that the request must be refused.
-     *
-     * @param reach the number of leading bytes that {@code test} looks at; see {@link #reach}. Later bytes may be
-     *     missing from the tested strings. Pass the length of this path to test whole paths, or 0 to test only {@link
-     *     #decoded}
+     * @param reach how many leading bytes the test examines; see {@link #reach}. Later bytes may be cut off. Pass the
+     *     path's length to test whole paths, or 0 to test only {@link #decoded}
+     * @param test returns true if a path must be refused
      */
     public boolean anyReading(int reach, Predicate<String> test) {
         if (reach == 0) {
@@ -389,13 +383,13 @@ public final class RequestPath {
     }
 
     /**
-     * Returns other paths (aliases) that an application may treat as the same resource. For example, PHP frameworks
-     * serve {@code /index.php/admin} as {@code /admin}, so an access filter for {@code /admin} must apply to both.
-     * Similarly, Windows ignores NTFS stream names and dots at the end of a segment.
+     * Returns this path's aliases: other paths that may lead to the same resource. For example, PHP frameworks treat
+     * {@code /index.php/admin} as {@code /admin}, so access filters for {@code /admin} must cover both paths. Windows
+     * causes aliases too, by ignoring trailing dots and NTFS stream names.
      *
-     * <p>Legitimate paths often have aliases, so an alias never selects a route or makes a path ambiguous.
+     * <p>Aliases are common in legitimate requests. They do not affect routing, and do not make a path ambiguous.
      *
-     * @param reach the number of leading bytes that the caller compares, as for {@link #anyReading}
+     * @param reach how many leading bytes the caller examines; see {@link #anyReading}
      */
     public List<Alias> aliases(int reach) {
         List<String> all = reach == 0 ? List.of() : readings(reach);
@@ -427,8 +421,8 @@ public final class RequestPath {
     }
 
     /**
-     * Returns whether some application may drop whole segments of this path. For example, both {@code /a/../b} and
-     * {@code //a/b} may become {@code /b}, the latter because {@code a} is taken for a host name.
+     * Returns whether an application might drop whole segments of this path. For example, {@code /a/../b} may become
+     * {@code /b}. The path {@code //a/b} may also become {@code /b}, if the application parses "a" as a host name.
      */
     public boolean mayLoseSegments() {
         Boolean known = mayLoseSegments;
@@ -482,17 +476,18 @@ public final class RequestPath {
     }
 
     /**
-     * Returns every path that an application might take this path to mean. To save work, only the first {@code wanted}
-     * bytes of each result are guaranteed to be correct. Returns an empty list if the search exceeds {@link
+     * Returns all possible interpretations of this path. Returns an empty list if the search exceeds {@link
      * #MAX_READINGS} or {@link #MAX_WORK}.
+     *
+     * @param wanted how many leading bytes of each result must be correct
      */
     private List<String> readings(int wanted) {
         List<String> known = readings;
         if (known != null && wanted <= knownReach) {
             return known;
         }
-        // Analyse more bytes than requested, up to a power of two. The cached result can then be reused when another
-        // route or filter needs a slightly longer prefix.
+        // Round the length up to a power of two, so that the cached result also serves callers that need slightly more
+        // bytes.
         int reach = Math.min(Integer.highestOneBit(wanted | 8) * 2, text.length());
         if (reach >= failedReach) {
             return List.of();
@@ -514,8 +509,8 @@ public final class RequestPath {
         if (first.length() > MAX_READING_BYTES) {
             return List.of();
         }
-        // First decode escapes such as %20, because the results are compared with configured paths, which are not
-        // encoded. Escapes that can change the path's structure, such as %2F, are left to the loop below.
+        // First decode harmless escapes such as %20, because the results will be compared with unencoded paths. Escapes
+        // such as %2F can change the path's structure, and are left to the loop below.
         List<String> found = new ArrayList<>();
         found.add(decode(first, b -> !isUnreserved(b) && b != '%' && !isSeparator(b)));
         int work = 0;
@@ -539,16 +534,16 @@ public final class RequestPath {
     }
 
     /**
-     * Shortens the path {@code reading} so that it is cheaper to analyse. Routes and filters compare only the first
-     * {@code reach} bytes, so this method can drop the end of the path and truncate long runs of {@linkplain
-     * #isOrdinary ordinary characters}.
+     * Shortens a path so that it is cheaper to analyse. Drops the end of the path and truncates long runs of
+     * {@linkplain #isOrdinary ordinary characters}. This is safe because routes and filters compare only the first
+     * {@code reach} bytes.
      *
-     * <p>A path that {@linkplain #mayLoseSegments() might lose segments} is returned unchanged, because its end could
-     * move to the front, as in {@code /long/../admin}.
+     * <p>A path that {@linkplain #mayLoseSegments() may lose segments} is not shortened. In {@code /long/../admin}, for
+     * example, the last segment can become the first.
      */
     private String shorten(String reading, int reach) {
-        // Keep a margin beyond the compared bytes. PHP frameworks ignore "/index.php", which moves later bytes forward.
-        // Prefix matching also needs one more byte, to tell "/admin/" from "/admins".
+        // Keep a margin beyond 'reach'. PHP frameworks strip "/index.php", which moves the following bytes forward. One
+        // extra byte is also needed to tell "/admin/" from "/admins".
         int enough = reach + FRONT_CONTROLLER.length();
         if (reading.length() <= enough || mayLoseSegments()) {
             return reading;
@@ -572,8 +567,8 @@ public final class RequestPath {
             plainLength = appendDecoded(plain, plainLength, path[i]);
             byte last = plain[plainLength - 1];
             boolean ordinary = isOrdinary(last) && plain[Math.max(0, plainLength - 2)] != '%';
-            // An application may strip a path parameter (";v=1") or an NTFS stream name, so their bytes do not count
-            // towards the length to keep. Assume that they extend to the next unencoded slash.
+            // Do not count bytes that an application might strip: path parameters (";v=1") and NTFS stream names. Both
+            // are assumed to extend to the next unencoded slash.
             removable = last == ';' || (mayHaveStream && last == ':') || (removable && path[i] != '/');
             lasting += ordinary && !removable ? 1 : 0;
             word = ordinary && plainLength > before ? word + 1 : 0;
@@ -587,8 +582,8 @@ public final class RequestPath {
      * This does not check whether the byte is part of a percent escape.
      */
     private static boolean isOrdinary(byte b) {
-        // Overlong UTF-8 can disguise an ASCII character, such as 0xc0 0xaf for "/". The bytes that lead such a
-        // sequence (0xc0, 0xc1, 0xe0, 0xf0, 0x80, 0x81) all have the 0x0e bits clear, so treat those as special.
+        // Overlong UTF-8 can disguise an ASCII character: 0xc0 0xaf means "/". The mask 0x0e detects the bytes that
+        // such sequences need: 0xc0, 0xc1, 0xe0, 0xf0, 0x80 and 0x81.
         return b < 0 ? (b & 0x0e) != 0 : !isPadding(b) && !isSeparator(b) && b != '%' && b != ':' && b != '$';
     }
 
@@ -741,9 +736,9 @@ public final class RequestPath {
     }
 
     /**
-     * Appends {@code b} to {@code path} at index {@code length}, and returns the new length. Any percent escape or
-     * overlong UTF-8 sequence that the byte completes is decoded at once, as often as necessary. For example, appending
-     * {@code F} to {@code /a%2} gives {@code /a/}.
+     * Appends a byte to a path and returns the new length. Decodes any percent escape or overlong UTF-8 sequence that
+     * the byte completes. For example, appending {@code F} to {@code /a%2} gives {@code /a/}. Nested encodings are
+     * decoded too.
      */
     private static int appendDecoded(byte[] path, int length, byte b) {
         int last = length;
@@ -928,8 +923,7 @@ public final class RequestPath {
     }
 
     /**
-     * Returns whether an NTFS stream type such as {@code $DATA} begins at index {@code at}, which must be greater than
-     * 0.
+     * Returns whether an NTFS stream type such as {@code $DATA} begins at the given index. The index must be positive.
      */
     private static boolean isStreamType(byte[] path, int at) {
         return path[at] == '$' && path[at - 1] == ':';
@@ -967,8 +961,10 @@ public final class RequestPath {
     }
 
     /**
-     * Copies the bytes between {@code from} and {@code to} to index {@code length} of the same array, and returns the
-     * index after the copy. Transformations use this to build their output in place.
+     * Copies the bytes in {@code [from, to)} to the end of the output. The output occupies the start of the same array.
+     *
+     * @param length the current length of the output
+     * @return the new length of the output
      */
     private static int keep(byte[] path, int from, int to, int length) {
         if (from != length) {

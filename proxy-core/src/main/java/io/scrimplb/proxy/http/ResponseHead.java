@@ -5,9 +5,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Parses a response head (RFC 9112, 4 and 5). Repairs an invalid head if it has only one possible meaning, else refuses it. The fields
- * refer to positions in {@link #bytes}, and are valid until the next {@link #parse}. Each event loop uses one object for all its
- * responses.
+ * Parses a response head (RFC 9112, 4 and 5). Syntax errors are repaired if the meaning is unambiguous, and rejected
+ * otherwise.
+ *
+ * <p>Each event loop reuses one instance for all responses. The fields are offsets into {@link #bytes}, and are valid
+ * until the next call to {@link #parse}.
  */
 public final class ResponseHead {
     /**
@@ -31,12 +33,13 @@ public final class ResponseHead {
     /** Whether the response requests connection-based authentication; see {@link HeaderField#logsConnectionIn}. */
     public boolean connectionLogin;
 
-    /**
-     * Whether another parser might interpret the message differently, in which case the connection must not be reused.
-     */
+    /** Whether the response is ambiguous. If so, its connection must not be reused. */
     private boolean doubtful;
 
-    /** Whether the head was converted from HTTP/2. The body then ends with the stream. Set after {@link #parse}. */
+    /**
+     * Whether the response arrived over HTTP/2, where the end of the stream marks the end of the body. Set after {@link
+     * #parse}.
+     */
     public boolean http2;
 
     /** Whether the HTTP/2 stream ended with the head, so that no body follows. Set after {@link #parse}. */
@@ -102,8 +105,8 @@ public final class ResponseHead {
             return fault;
         }
         if (lines.transferEncodings > 0 && (lines.contentLength != HeaderLines.NO_LENGTH || minorVersion == 0)) {
-            // Transfer-Encoding is invalid together with Content-Length, and in HTTP/1.0. Follow the Transfer-Encoding,
-            // but do not reuse the connection (RFC 9112, 6.1 and 6.3).
+            // Transfer-Encoding is not allowed together with Content-Length, or in HTTP/1.0. Honour it anyway, but do
+            // not reuse the connection (RFC 9112, 6.1 and 6.3).
             lines.contentLength = HeaderLines.NO_LENGTH;
             doubtful = true;
         }
@@ -175,7 +178,7 @@ public final class ResponseHead {
     }
 
     /**
-     * Sets this object to the head of a locally generated final response.
+     * Initializes this head for a final response that the proxy generates itself.
      *
      * @param contentLength the body size in bytes, or a negative value if unknown
      * @throws IllegalArgumentException if the status or headers would be invalid for a {@link LocalReply}

@@ -19,8 +19,8 @@ final class ResponseRepair {
     private static final Pattern CONTROL = Pattern.compile("[\\x01-\\x08\\x0b\\x0c\\x0e-\\x1f\\x7f]");
 
     /**
-     * Matches the headers that determine where a message ends. Invalid syntax in these lines is not repaired, because a
-     * program that ignored the invalid line would disagree about the end of the message.
+     * Matches the headers that determine where a message ends. Repairing such a header would be unsafe: another parser
+     * might ignore the malformed line and find a different end of the message.
      */
     private static final Pattern FRAMING =
             Pattern.compile("(?i)^(?:Content-Length|Transfer-Encoding|Connection|Upgrade)([ \\t]*):.*");

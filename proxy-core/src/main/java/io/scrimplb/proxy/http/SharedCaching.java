@@ -9,7 +9,10 @@ import java.util.StringJoiner;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Keeps the proxy's cookies out of shared caches, which would serve them to all their clients (RFC 9111, 7.3). */
+/**
+ * Keeps the proxy's cookies out of shared caches. A cache would otherwise hand one client's cookie to other clients
+ * (RFC 9111, 7.3).
+ */
 public final class SharedCaching {
     private static final Pattern PRIVATE = Pattern.compile("(^|,)\\s*+(private|no-store)\\s*+(,|$)");
     private static final Pattern SHARED = Pattern.compile("(^|,)\\s*+(s-maxage|max-age)=\"?0*+[1-9]");
@@ -20,18 +23,17 @@ public final class SharedCaching {
     private SharedCaching() {}
 
     /**
-     * Tries to mark a response as private, so that the proxy can add a cookie without a shared cache storing it. Caches
-     * may store even a response that has no caching headers (RFC 9111, 4.2.2).
+     * Tries to mark a response as private, so that the proxy can safely add a cookie. Otherwise a shared cache could
+     * store the cookie (RFC 9111, 4.2.2).
      *
-     * <p>If the application explicitly allowed shared caching, that choice is normally respected. It is overridden if
-     * the application sets a cookie of its own, because the response may then start a session.
+     * <p>If the application explicitly allows shared caching, its choice is respected unless it also sets a cookie.
      *
-     * @param edits the response edits so far, to which the new edit is added
+     * @param edits receives the header edit
      * @return whether the response is now private
      */
     public static boolean makePrivate(ResponseHead head, HeaderEdits edits) {
-        // Give up if CDN-Cache-Control or Surrogate-Control allows caching. A CDN would then ignore "Cache-Control:
-        // private" (RFC 9213).
+        // For a CDN, these two headers override "Cache-Control: private" (RFC 9213). If they allow caching, the
+        // response cannot be made private.
         if (isForSharedCaches(
                 value("cdn-cache-control", head, edits) + ',' + value("surrogate-control", head, edits), false)) {
             return false;

@@ -79,8 +79,8 @@ public final class TrailerFields {
     }
 
     /**
-     * Removes each trailer field whose name is set or removed by {@code edits}. For a request, it also removes identity
-     * headers such as {@code Remote-User}.
+     * Removes each trailer whose name matches a header that the edits set or remove. For requests, also removes
+     * identity trailers such as {@code Remote-User}.
      *
      * @param lines the trailer lines returned by {@link #allowed}
      * @param edits the header edits, or null

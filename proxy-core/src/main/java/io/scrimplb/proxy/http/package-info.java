@@ -1,8 +1,10 @@
 /**
- * Parsing and writing of HTTP messages, without connections. {@link io.scrimplb.proxy.http.RequestHead} and {@link
- * io.scrimplb.proxy.http.ResponseHead} parse heads, {@link io.scrimplb.proxy.http.MessageBody} reads bodies, {@link
- * io.scrimplb.proxy.http.LocalReply} lists the errors that clients can get. HTTP/2 heads are converted to HTTP/1.1 form and pass the
- * same checks.
+ * Parses and writes HTTP messages. This package does not manage connections.
+ *
+ * <p>{@link io.scrimplb.proxy.http.RequestHead} and {@link io.scrimplb.proxy.http.ResponseHead} parse the start line
+ * and headers. HTTP/2 headers are first converted to HTTP/1.1 form, so they pass the same checks. {@link
+ * io.scrimplb.proxy.http.MessageBody} reads bodies. {@link io.scrimplb.proxy.http.LocalReply} defines the proxy's error
+ * responses.
  */
 @NullMarked
 package io.scrimplb.proxy.http;

@@ -59,10 +59,7 @@ public final class BannedConnections {
                 && !(context.bans().isValidating() && context.snapshot().http(listener) != null);
     }
 
-    /**
-     * Schedules the closing of banned clients' connections and requests. May be called from any thread, and does not
-     * block.
-     */
+    /** Disconnects banned clients and aborts their requests, asynchronously. May be called from any thread. */
     public void disconnect() {
         if (context.bans().isEmpty() || searchPlanned.getAndSet(true)) {
             return;

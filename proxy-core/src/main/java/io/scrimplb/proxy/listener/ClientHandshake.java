@@ -89,8 +89,8 @@ final class ClientHandshake extends SweepableHandler {
                 end(left ? HandshakeResult.ABORTED : HandshakeResult.REFUSED);
             }
         } else if (event instanceof SslCloseCompletionEvent) {
-            // After close_notify, the client is not required to read further data (RFC 8446, 6.1). Close both
-            // directions, as most servers do.
+            // The client has sent close_notify and may have stopped reading (RFC 8446, 6.1). Close the whole
+            // connection, as most servers do.
             context.close();
         } else {
             context.fireUserEventTriggered(event);

@@ -31,12 +31,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads a client's ClientHello, selects the certificate and installs the TLS engine. If there is no certificate, the
- * client gets an unrecognized_name alert.
+ * Reads the ClientHello, selects a certificate and installs the TLS engine. If there is no certificate, the client gets
+ * an unrecognized_name alert.
  *
- * <p>The selected certificate does not restrict which hosts the client may then request, so one connection can serve
- * several hosts (RFC 9113, 9.1.1). Only a host that uses TLS passthrough or client certificates needs its own
- * connection. On any other connection, requests for that host get a 421, which makes the client reconnect.
+ * <p>A client may reuse the connection for other hosts (RFC 9113, 9.1.1). Reuse is not possible for a host that needs
+ * TLS passthrough or a client certificate. In that case the proxy responds with 421, and the client opens a new
+ * connection.
  */
 final class ClientHelloHandler extends SweepableHandler {
     private static final Logger log = LoggerFactory.getLogger(ClientHelloHandler.class);
@@ -250,8 +250,7 @@ final class ClientHelloHandler extends SweepableHandler {
     public void channelInactive(ChannelHandlerContext ctx) {
         if (!over) {
             over = true;
-            // Count an aborted handshake only if the client sent something. TCP health checks connect and close without
-            // starting one.
+            // A client that sent nothing is probably a TCP health check, so do not count it as an aborted handshake.
             if (gathered != null) {
                 count(HandshakeResult.ABORTED);
             }
@@ -282,7 +281,7 @@ final class ClientHelloHandler extends SweepableHandler {
 
     /**
      * While the listener is draining, closes the connection if the client has sent nothing within the grace period. A
-     * handshake in progress is allowed to finish.
+     * handshake that has already begun may finish.
      */
     @Override
     public void drain() {

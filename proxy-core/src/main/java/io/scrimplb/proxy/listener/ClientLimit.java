@@ -14,10 +14,11 @@ public final class ClientLimit {
     private final ConnectionsByClient byClient = new ConnectionsByClient();
 
     /**
-     * Counts {@code channel} against the total connection limit until it closes. Returns false, without counting it, if
-     * the limit has been reached.
+     * Admits a connection unless the proxy has too many open already. An admitted connection is counted until it
+     * closes.
      *
      * @param limit the maximum number of connections across all listeners
+     * @return whether the connection was admitted
      */
     boolean enter(Channel channel, int limit, Loop loop, ListenerHandle listener) {
         if (open.incrementAndGet() > limit) {
@@ -35,10 +36,11 @@ public final class ClientLimit {
     }
 
     /**
-     * Counts {@code channel} against the connection limit of the client at {@code address} until it closes. Returns
-     * false, without counting it, if the client has reached the limit.
+     * Admits a connection unless the client has too many open already. An admitted connection is counted until it
+     * closes.
      *
      * @param limit the maximum number of connections per client
+     * @return whether the connection was admitted
      */
     boolean admit(Channel channel, InetAddress address, int limit) {
         long client = ClientAddresses.network(address);

@@ -51,7 +51,7 @@ final class ConnectionInitializer extends ChannelInitializer<Channel> {
             return;
         }
         if (!clients.enter(channel, snapshot.limits().connections(), resources.loop(), listener)) {
-            // Close without a response, because responding would use the resources that the limit protects.
+            // The connection limit has been reached. Just close, because even an error response would use resources.
             resources.context().unattributed().error(resources.loop().index(), ErrorCause.CONNECTION_LIMIT);
             channel.close();
             return;
@@ -84,8 +84,8 @@ final class ConnectionInitializer extends ChannelInitializer<Channel> {
             // Reads and answers requests. This handler removes itself after a protocol upgrade.
             pipeline.addLast(new H1ClientConnection(resources.h1(), listener, null));
         } else {
-            // For raw TCP, the session connects to an endpoint and then relays the bytes. Until it is connected, read
-            // from the client only if a PROXY header is expected.
+            // A raw TCP session must connect to an endpoint before it can relay data. Until then, do not read from the
+            // client, except for a PROXY header.
             TcpSession.prepare(channel);
             if (wait == ProxyHeaderReader.Wait.FOR_A_WHILE) {
                 resources.loop().share(channel);
@@ -101,9 +101,8 @@ final class ConnectionInitializer extends ChannelInitializer<Channel> {
     }
 
     /**
-     * Closes a connection from an unknown address to a port that is reserved for parent load balancers. Also logs a
-     * hint, at most once a minute. The sender may be a real parent behind NAT, and without the hint the operator would
-     * see only closed connections.
+     * Rejects an unknown peer on a port reserved for parent load balancers. Logs a hint at most once a minute, in case
+     * the peer is a legitimate parent behind NAT.
      */
     private void refuseStranger(Channel channel) {
         ApplicationCounters counters = resources.context().unattributed();
@@ -124,12 +123,11 @@ final class ConnectionInitializer extends ChannelInitializer<Channel> {
             return ProxyHeaderReader.Wait.FOR_THE_CLIENT;
         }
         if (listener.forParents()) {
-            // Wait for the PROXY header, which a parent load balancer always sends. It carries the client's address,
-            // which may be needed to select an endpoint.
+            // A parent load balancer always sends a PROXY header. Wait for it, because the choice of endpoint may
+            // depend on the client's address.
             return ProxyHeaderReader.Wait.FOR_A_WHILE;
         }
-        // Wait for the header only if the client's address is needed, either to pass it on to the endpoint or to check
-        // it against an allow or deny filter.
+        // Wait for the PROXY header only if the endpoint or a filter needs the client's address.
         Upstream upstream = snapshot.session(listener);
         return upstream == null
                         || (upstream.connection().proxyProtocol() == ProxyProtocol.NONE && upstream.filters() == null)

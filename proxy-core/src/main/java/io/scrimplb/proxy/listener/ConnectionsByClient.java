@@ -18,7 +18,8 @@ final class ConnectionsByClient {
 
     private final AtomicIntegerArray counters = new AtomicIntegerArray(2 * COUNTERS);
 
-    // Secret odd multipliers, so that an attacker cannot pick addresses that collide with another client.
+    // The multipliers for the two hash functions. They are random odd numbers, so that an attacker cannot predict
+    // collisions.
     private final long first;
     private final long second;
 

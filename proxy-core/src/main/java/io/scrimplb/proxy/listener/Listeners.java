@@ -65,7 +65,7 @@ public final class Listeners {
      */
     private static final long HANDSHAKE_NANOS = 200_000_000L;
 
-    /** The suffix added to a TLS listener's name to form the name of its UDP port. */
+    /** An HTTP/3 port is named after its TLS listener, with this suffix appended. */
     public static final String HTTP3 = "/http3";
 
     private final EventLoops loops;
@@ -82,16 +82,16 @@ public final class Listeners {
 
     private int udpPorts;
 
-    /** The HTTP/3 ports, keyed by listener name plus {@link #HTTP3}. */
+    /** The HTTP/3 ports. Each key is a listener name followed by the {@link #HTTP3} suffix. */
     private final Map<String, Bound> http3 = new HashMap<>();
 
-    /** The reason why this machine cannot serve HTTP/3, or null if it can or this has not been checked. */
+    /** Why HTTP/3 is unavailable on this machine. Null unless a check has failed. */
     private @Nullable String http3Missing;
 
     private InheritedSockets inherited = InheritedSockets.none();
     /** Whether accepting is paused until the routes are known. */
     private boolean paused;
-    /** Whether this process has inherited its sockets and is still leaving new connections to the previous process. */
+    /** Whether accepting is paused during a handover, because the previous process still handles new connections. */
     private boolean held;
 
     /** Whether reading from the UDP ports is paused because another process is reading them during a handover. */
@@ -220,8 +220,8 @@ public final class Listeners {
     }
 
     /**
-     * Hands the UDP ports in {@code served} over to another process. Stops reading them, and returns the state that the
-     * other process needs to continue serving their clients.
+     * Stops reading from the UDP ports in {@code served}, so that a new process can take them over. Returns the state
+     * of each port for the new process.
      */
     public Map<InetSocketAddress, DatagramState> handOver(Set<ListenAddress> served) {
         datagramsHeld = true;
@@ -263,8 +263,8 @@ public final class Listeners {
     }
 
     /**
-     * Starts accepting connections on the sockets inherited from the previous process, which may still be accepting
-     * too. If the listeners are {@linkplain #pause paused}, this takes effect when they resume.
+     * Starts accepting connections on the inherited sockets. The previous process may still be accepting on them too.
+     * Paused listeners do not start until they are resumed.
      */
     public void acceptInherited() {
         held = false;
@@ -281,7 +281,7 @@ public final class Listeners {
         all().forEach(open -> action.accept(open.address(), open.sockets));
     }
 
-    /** Prevents listeners opened after this call from accepting connections until {@link #accept} is called. */
+    /** Makes new listeners start in a paused state. They accept no connections until {@link #accept} is called. */
     public void pause() {
         paused = true;
     }
@@ -312,8 +312,8 @@ public final class Listeners {
     }
 
     /**
-     * Finds the local listener that a parent load balancer wants to reach through its tunnel. Only listeners reserved
-     * for parents can be reached in this way. May be called from any thread.
+     * Finds the listener for a tunnelled connection from a parent load balancer. Considers only the listeners reserved
+     * for parents. May be called from any thread.
      */
     public Destination fromParent(TunnelTarget target) {
         Bound open = forParents.get(target.port());

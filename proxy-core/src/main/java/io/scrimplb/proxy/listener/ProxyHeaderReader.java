@@ -15,14 +15,12 @@ import java.net.InetSocketAddress;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the optional PROXY header from a trusted peer, then removes itself from the pipeline. The header can be
- * auto-detected because no valid HTTP request or TLS record starts with the same bytes.
+ * Reads a PROXY header if one is present, then removes itself from the pipeline. The first bytes distinguish the header
+ * from an HTTP request or TLS record.
  *
- * <p>The PROXY specification forbids auto-detection, because any client could then send a header with a forged address.
- * This handler is therefore installed only for trusted peers.
- *
- * <p>Forgery remains possible if a trusted peer forwards a client's bytes unchecked. However, such a peer would also
- * forward a forged X-Forwarded-For, so the risk is not new.
+ * <p>This handler is installed only for trusted peers, because anyone else could send a header with a forged address.
+ * That risk is why the PROXY specification forbids auto-detection. A trusted peer must never forward a PROXY header
+ * that a client wrote.
  */
 final class ProxyHeaderReader extends SweepableHandler {
     /** How long to wait for a PROXY header on a connection that has not sent anything yet. */
@@ -33,14 +31,13 @@ final class ProxyHeaderReader extends SweepableHandler {
          */
         FOR_THE_CLIENT,
         /**
-         * Wait up to {@link #SILENCE_NANOS}, then assume that there is no header. This is for TCP sessions that need
-         * the client's address. They cannot wait indefinitely, because in some protocols the client sends nothing until
-         * the server has spoken.
+         * Wait up to {@link #SILENCE_NANOS}, then assume that there is no header. Used for TCP sessions that need the
+         * client's address. The timeout is needed because in some protocols the server speaks first.
          */
         FOR_A_WHILE,
         /**
-         * Do not wait. Start the TCP session at once, and look for a header when the first bytes arrive. This is for
-         * sessions that need the client's address only for logging.
+         * Start the TCP session immediately, and check for a PROXY header when data arrives. Suitable if the client's
+         * address is needed only for logging.
          */
         NOT
     }
@@ -137,7 +134,7 @@ final class ProxyHeaderReader extends SweepableHandler {
         loop.removeFromSweep(this);
         Channel channel = context.channel();
         if (wait == Wait.FOR_A_WHILE) {
-            // Pause reading now that the header is done. The TCP session resumes it once it has an endpoint.
+            // Pause reading until the TCP session has connected to an endpoint.
             channel.config().setAutoRead(false);
         }
         if (wait != Wait.NOT) {
@@ -235,8 +232,8 @@ final class ProxyHeaderReader extends SweepableHandler {
     }
 
     /**
-     * Returns the client's channel, or null if the TCP session started without waiting for the PROXY header. Such a
-     * session reports the channel itself, so returning it here would count it twice.
+     * Returns the client's channel, or null once a TCP session has started. From then on the session reports the
+     * channel, so returning it here would count it twice.
      */
     @Override
     public @Nullable Channel clientChannel() {

@@ -11,12 +11,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * Determines which clients are banned. Thread-safe.
  *
- * <p>A banned client is normally disconnected. If its address is known only from a trusted proxy's HTTP headers, each
- * of its requests receives a 403 instead. Trusted proxies and parent load balancers are never banned, because they
- * carry many clients.
+ * <p>A banned client is normally disconnected. Behind a trusted HTTP proxy, it gets 403 responses instead. Trusted
+ * proxies and parent load balancers are never banned.
  *
- * <p>While an ACME challenge is pending, banned clients may connect to HTTP listeners, but only to fetch the challenge
- * response. This is needed because CAs validate domains from unpublished addresses, which often appear on block lists.
+ * <p>Certificate authorities often connect from addresses on block lists. So while an ACME challenge is pending, banned
+ * clients may fetch the challenge response from an HTTP listener.
  */
 public final class BannedClients {
     private final Supplier<Snapshot> snapshots;
@@ -26,7 +25,7 @@ public final class BannedClients {
         this.snapshots = snapshots;
     }
 
-    /** @param banned the predicate, which runs on event loops, or null if no client is banned */
+    /** @param banned tests whether an address is banned; called on event loops. Null if there are no bans */
     public void use(@Nullable Predicate<InetAddress> banned) {
         list = banned;
     }
@@ -59,8 +58,8 @@ public final class BannedClients {
         if (list == null) {
             return null;
         }
-        // Check a directly connected client only while a certificate challenge is pending. At other times, banned
-        // clients are rejected when they connect.
+        // Banned peers are normally rejected when they connect. The peer address needs checking here only while a
+        // certificate challenge suspends that rule.
         boolean banned =
                 forwarded != null ? contains(forwarded) : isValidating() && !request.fromParent() && contains(peer);
         if (!banned) {

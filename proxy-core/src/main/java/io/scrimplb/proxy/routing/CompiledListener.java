@@ -24,9 +24,9 @@ public final class CompiledListener {
     private final @Nullable FilterChain filters;
 
     /**
-     * @param passthroughs the hosts that use TLS passthrough, or null if there are none; paths are ignored
-     * @param certificates supplies the responses to certificate challenges
-     * @param first filters that run before all other filters
+     * @param passthroughs the TLS passthrough routes, which match by host only; null if there are none
+     * @param certificates supplies the responses to ACME challenges
+     * @param first the filters to run before all others
      */
     public CompiledListener(
             HttpListenerSpec spec,
@@ -68,8 +68,8 @@ public final class CompiledListener {
     }
 
     /**
-     * Returns the TLS passthrough upstream for a host, or null if the connection must be decrypted. An ordinary route
-     * takes precedence if its host is more specific.
+     * Returns the TLS passthrough upstream for a host, or null if the proxy should terminate TLS itself. If an HTTP
+     * route matches the host more specifically than any passthrough, the result is null.
      *
      * @param host the server name sent by the client, or null
      */

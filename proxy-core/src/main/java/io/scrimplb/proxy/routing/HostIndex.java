@@ -70,8 +70,8 @@ final class HostIndex {
                 found = longer == null ? found : longer;
             }
         }
-        // Skip the exact lookup for an invalid host such as ".example.com". It would otherwise match "*.example.com",
-        // which is stored under that key.
+        // The wildcard "*.example.com" is stored under the key ".example.com". Skip the exact lookup for a host with a
+        // leading dot, so that it cannot match such a key.
         if (hostLength == 0 || host[hostOffset] == '.') {
             return found;
         }
@@ -81,10 +81,7 @@ final class HostIndex {
         return exact == null ? found : exact;
     }
 
-    /**
-     * Returns the routes of the most specific matching host, which is the first element of {@link #fitting}, or null if
-     * no host matches. Allocates nothing.
-     */
+    /** Returns the routes of the most specific matching host, or null if no host matches. Allocates nothing. */
     @Nullable
     PathIndex closest(byte[] host, int hostOffset, int hostLength) {
         PathIndex closest = null;
@@ -100,14 +97,15 @@ final class HostIndex {
         return closest;
     }
 
-    /** Returns the path routes of all names and wildcards that match a host, most specific first. */
+    /** Returns one {@code PathIndex} for each exact name or wildcard that matches the host, most specific first. */
     List<PathIndex> fitting(byte[] host, int hostOffset, int hostLength) {
         List<PathIndex> found = new ArrayList<>();
         long state = table.start();
         for (int i = hostLength - 1; i >= 0; i--) {
             byte b = lower(host[hostOffset + i]);
             state = table.step(state, b);
-            // Look up the whole host unless it starts with a dot, and each ".suffix" as a wildcard.
+            // For a.example.com, look up the wildcard entries ".com" and ".example.com", and then the full name. Skip
+            // the full name if it starts with a dot.
             if (i == 0 ? b != '.' : b == '.' && wildcards > 0) {
                 PathIndex paths = get(NameHashTable.hash(state), host, hostOffset + i, hostLength - i);
                 if (paths != null) {
@@ -119,8 +117,8 @@ final class HostIndex {
     }
 
     /**
-     * Returns how specific the best match for a host is: {@link #EXACT}, the length of the wildcard without its star,
-     * or -1 if nothing matches.
+     * Scores how specifically this index matches a host. An exact match scores {@link #EXACT}, and no match scores -1.
+     * A wildcard scores the length of its suffix, for example 4 for {@code *.com}.
      */
     int closeness(byte[] host) {
         int closest = -1;

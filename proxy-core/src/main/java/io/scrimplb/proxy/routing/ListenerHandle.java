@@ -4,14 +4,13 @@ import io.scrimplb.proxy.telemetry.ListenerCounters;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A stable reference to a listener. Each connection keeps the handle of the listener that accepted it, and uses it to
- * look up its routes in the current snapshot. A handle stays valid across configuration changes, and even after the
- * listener has closed. Compared by identity. Thread-safe.
+ * A stable reference to a listener. Connections use this handle to look up their routes in the current snapshot. A
+ * handle stays valid when the configuration changes or the listener closes. Compared by identity. Thread-safe.
  */
 public final class ListenerHandle {
     /**
-     * How long snapshots retain a closed listener's routes. This gives a just-accepted connection time to complete its
-     * handshake and send a request head.
+     * How long to keep the routes of a closed listener. A client that connected at the last moment needs time to finish
+     * its handshake and send its request.
      */
     private static final long REMEMBERED_NANOS = 10_000_000_000L;
 
@@ -28,7 +27,10 @@ public final class ListenerHandle {
         this(name, port, counters, null);
     }
 
-    /** @param version as in {@link #version} */
+    /**
+     * @param version the application version that the listener serves to parent load balancers, or null if it serves
+     *     ordinary clients
+     */
     public ListenerHandle(String name, int port, ListenerCounters counters, @Nullable String version) {
         this.version = version;
         this.name = name;
@@ -55,8 +57,8 @@ public final class ListenerHandle {
     }
 
     /**
-     * Returns the application version to which this listener forwards, or null if it serves ordinary clients. A parent
-     * load balancer selects a version by connecting to that version's listener.
+     * Returns the application version that this listener serves. Only listeners for parent load balancers are tied to a
+     * version, so the result is null for all other listeners.
      */
     public @Nullable String version() {
         return version;
@@ -82,8 +84,8 @@ public final class ListenerHandle {
     }
 
     /**
-     * Returns whether a closed listener's routes can be discarded. They are kept briefly after it closes, for
-     * connections that it had just accepted.
+     * Returns whether the listener has been closed long enough to discard its routes. The delay lets newly accepted
+     * connections finish their requests.
      */
     public boolean forgotten(long nowNanos) {
         return retired && nowNanos - retiredNanos > REMEMBERED_NANOS;

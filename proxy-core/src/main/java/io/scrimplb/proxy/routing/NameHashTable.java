@@ -8,22 +8,22 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An open-addressing hash table with linear probing that looks up names without allocating. The hash is computed byte
- * by byte, so one pass over a name yields the hash of each prefix.
+ * A hash table that looks up names without allocating memory. It uses linear probing. Names are hashed byte by byte, so
+ * one pass yields the hash of every prefix.
  *
- * <p>Backends choose the keys and clients choose the lookups, so the table must resist deliberate collisions. The hash
- * uses a random multiplier. If an entry still ends up more than {@value #MAX_DISTANCE} slots from its home slot, the
- * table is rebuilt with a new multiplier, which bounds the lookup time.
+ * <p>Names come from backends and clients, who could cause collisions on purpose. As a defense, the hash uses a random
+ * multiplier. If collisions still push an entry more than {@value #MAX_DISTANCE} slots from its ideal position, the
+ * table is rebuilt with a new multiplier. This bounds the lookup time.
  *
- * <p>A table is immutable once it has been returned.
+ * <p>A table is immutable once it has been built.
  */
 final class NameHashTable<V> {
     /**
-     * Maximum number of slots between an entry and the slot that its hash selects. A lookup scans one byte per slot, so
-     * this limits the scan to the size of a cache line.
+     * The maximum probe distance. A lookup reads one byte per probed slot, so it scans at most a cache line's worth of
+     * bytes.
      *
-     * <p>The limit is rarely reached, because the table is at most half full. In a test of 1,000 half-full tables with
-     * 65,536 slots each, the longest distance was typically 24 and never above 59.
+     * <p>The table is at most half full, so this limit is rarely reached. In 1,000 trials with 65,536 slots, the
+     * longest distance was 59.
      */
     static final int MAX_DISTANCE = 64;
 
@@ -35,8 +35,8 @@ final class NameHashTable<V> {
     private final long multiplier;
     private final int mask;
     /**
-     * One byte of the hash of each slot's entry. A lookup scans this array first, because it is small enough to stay in
-     * the CPU cache.
+     * For each slot, one byte of the entry's hash. This array is small enough to stay in the CPU cache, so lookups scan
+     * it first.
      */
     private final byte[] tags;
 
@@ -70,7 +70,7 @@ final class NameHashTable<V> {
     /**
      * Creates an empty table.
      *
-     * @param form converts a name to bytes, in the order in which they are hashed
+     * @param form converts a name to the byte sequence to hash
      */
     static <V> NameHashTable<V> empty(Function<String, byte[]> form) {
         return withNewSecret(form, MIN_CAPACITY);
@@ -178,10 +178,10 @@ final class NameHashTable<V> {
     }
 
     /**
-     * Finds the next entry with the given hash. There is rarely more than one.
+     * Iterates over the entries with a given hash.
      *
-     * @param from 0 for the first call, then the previous result plus 1
-     * @return the entry's probe distance, or -1 if there are no more entries
+     * @param from where to start: 0 at first, and then the previous result plus 1
+     * @return the entry's offset from the hash's home slot, or -1 at the end
      */
     int next(int hash, int from) {
         byte tag = tag(hash);
@@ -199,8 +199,9 @@ final class NameHashTable<V> {
     }
 
     /**
-     * Returns the entry that lies {@code away} slots after the slot that {@code hash} selects. {@code away} must be a
-     * result of {@link #next}.
+     * Returns an entry found by {@link #next}.
+     *
+     * @param away the probe distance that {@code next} returned
      */
     Entry<V> entry(int hash, int away) {
         return Objects.requireNonNull(entries[(hash + away) & mask]);

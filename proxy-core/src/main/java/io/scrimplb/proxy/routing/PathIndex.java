@@ -15,10 +15,10 @@ interface PathIndex {
     }
 
     /**
-     * Returns the route with the longest prefix that matches the path, or null if there is none.
+     * Returns the route with the longest matching prefix, or null if none matches. If two prefixes differ only in
+     * letter case, an exact match is preferred.
      *
-     * @param ignoresCase selects the routes whose prefixes match regardless of ASCII case; among prefixes of equal
-     *     length, an exact match wins
+     * @param ignoresCase tests whether a route is case-insensitive (ASCII only)
      */
     @Nullable
     Route match(byte[] path, int offset, int length, Predicate<Route> ignoresCase);
@@ -27,12 +27,14 @@ interface PathIndex {
     int size();
 
     /**
-     * Finds the path prefixes that start with {@code beginning}, ignoring case, and returns an upper bound on their
-     * length in bytes. Returns 0 if there are none. The argument must be in lower case.
+     * Finds the route prefixes that start with the given bytes, ignoring case.
+     *
+     * @param beginning the bytes to look for, in lower case
+     * @return an upper bound on the byte length of the matching prefixes, or 0 if none match
      */
     int reach(byte[] beginning);
 
-    /** Returns the length in bytes of the longest prefix that any route's rewrite removes or adds. */
+    /** Routes can rewrite a path by removing or adding a prefix. Returns the byte length of the longest such prefix. */
     int rewriteReach();
 
     /** Returns the distinct routes. */

@@ -14,11 +14,11 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A linked list of up to {@link #MOST} prefixes, searched longest first. This is enough for almost every host. A list
- * needs fewer objects than a hash table, which means fewer cache misses for rarely used hosts.
+ * A linked list of path prefixes, searched longest first. Used for hosts with at most {@link #MOST} prefixes, which is
+ * almost every host. A list is more compact than a hash table and causes fewer cache misses.
  */
 final class PathList implements PathIndex {
-    /** Up to this many prefixes, a linear search is as fast as a hash lookup at each slash. */
+    /** The maximum number of prefixes in a list. For lists this short, a linear search is as fast as a hash table. */
     static final int MOST = 8;
 
     private static final byte[] ROOT = {};

@@ -94,7 +94,7 @@ public final class ProxyContext {
         return draining;
     }
 
-    /** Whether the connections of a listener have to close as soon as nothing is in flight. */
+    /** Returns whether the listener is draining, meaning that its connections must close once they are idle. */
     public boolean drains(ListenerHandle listener) {
         return draining || listener.retired();
     }
@@ -110,8 +110,8 @@ public final class ProxyContext {
     }
 
     /**
-     * Returns how long a newly accepted connection is kept open during a shutdown so that its first request can arrive.
-     * A client that has just connected is about to send one.
+     * Returns how long a shutdown waits for the first request on a new connection. A client that has just connected is
+     * probably about to send a request.
      */
     public long firstRequestNanos() {
         return firstRequestNanos;

@@ -4,12 +4,11 @@ import io.scrimplb.proxy.http.IdentityHeaders;
 import io.scrimplb.proxy.transport.TrustedNetworks;
 
 /**
- * Specifies which proxies in front of this one are trusted, and which headers they may supply. Immutable.
+ * Specifies which front-end proxies are trusted, and for what. Immutable.
  *
- * @param forwarding the proxies that may report a client's address in forwarding headers or a PROXY header
- * @param identity the proxies that may report an authenticated user
- * @param identityHeaders the headers that name an authenticated user; they are removed from the requests of untrusted
- *     senders
+ * @param forwarding the proxies trusted to report a client's address, through HTTP headers or the PROXY protocol
+ * @param identity the proxies trusted to report a logged-in user
+ * @param identityHeaders the headers that identify a user. They are stripped unless the sender is trusted
  */
 public record ProxyTrust(TrustedNetworks forwarding, TrustedNetworks identity, IdentityHeaders identityHeaders) {
     /** Trusts no proxy. */

@@ -20,9 +20,10 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The immutable routes of one listener. Exact hosts take precedence over wildcards, longer wildcards over shorter
- * wildcards, and all of them over the default host. Within a host, the longest path prefix wins. If none of a host's
- * paths match, the next matching host is tried.
+ * The routes of one listener. Immutable.
+ *
+ * <p>A lookup tries the exact host first, then wildcards from longest to shortest, and finally the default host. It
+ * stops at the first host that has a matching path prefix. The longest prefix wins.
  */
 public final class RouteTable {
     private static final String ANY_HOST = "*";
@@ -34,8 +35,8 @@ public final class RouteTable {
     private final int size;
 
     /**
-     * Whether a route for a path other than {@code /} may have access filters. If false, {@link
-     * #mayResembleProtectedPath} can skip its check. The flag is not cleared when such routes are removed.
+     * Whether any route other than {@code /} has ever had access filters. If false, {@link #mayResembleProtectedPath}
+     * can skip its check.
      */
     private final boolean mayProtectPaths;
 
@@ -58,12 +59,11 @@ public final class RouteTable {
     }
 
     /**
-     * Returns a copy of this table with new routes for some hosts. To save memory, hosts with identical routes can
-     * share one path index.
+     * Returns a copy of this table in which some hosts have new routes.
      *
-     * @param changes maps each changed host, in lower case, to all its routes by path prefix. An empty map removes the
-     *     host. Hosts with the same map instance share an index
-     * @param alike maps each further changed host to a host in this table whose index it should share
+     * @param changes maps a lower-case host to all its routes, keyed by path prefix. An empty route map removes the
+     *     host. To save memory, pass the same route map instance for hosts with identical routes
+     * @param alike hosts that copy another host's routes. An entry A → B gives host A the current routes of host B
      */
     public RouteTable with(Map<String, Map<String, Route>> changes, Map<String, String> alike) {
         Map<String, @Nullable PathIndex> named = new HashMap<>();
@@ -93,8 +93,8 @@ public final class RouteTable {
     }
 
     /**
-     * Returns {@code hosts} without duplicates, where hosts count as duplicates if they share the same index of routes.
-     * Hosts without routes are left out.
+     * Returns the hosts that have routes. If several hosts share the same {@code PathIndex}, only the first is
+     * included.
      */
     public Set<String> distinct(Iterable<String> hosts) {
         Set<PathIndex> forms = Collections.newSetFromMap(new IdentityHashMap<>());
@@ -131,10 +131,11 @@ public final class RouteTable {
     }
 
     /**
-     * Finds the route of a request.
+     * Finds the route for a request.
      *
-     * @param host contains the host name without a port; length 0 if the request has none
-     * @param path contains the normalised path
+     * @param host a buffer that contains the host name, without the port. If the request has no host, {@code
+     *     hostLength} is 0
+     * @param path a buffer that contains the normalised path
      */
     public @Nullable Route match(
             byte[] host, int hostOffset, int hostLength, byte[] path, int pathOffset, int pathLength) {
@@ -169,9 +170,9 @@ public final class RouteTable {
     }
 
     /**
-     * Works like {@link #match(RequestHead, String)}, but ignores ASCII case in the prefixes of some routes.
+     * Finds the route for the request's host and the given {@code path}.
      *
-     * @param ignoresCase selects the routes for which case is ignored
+     * @param ignoresCase selects the routes whose path prefixes are compared without regard to ASCII case
      */
     public @Nullable Route match(RequestHead head, String path, Predicate<Route> ignoresCase) {
         return match(head, path.getBytes(StandardCharsets.ISO_8859_1), 0, path.length(), ignoresCase);
@@ -182,9 +183,11 @@ public final class RouteTable {
     }
 
     /**
-     * Returns whether the request's path may be a disguised form of a path whose route has access filters. For example,
-     * {@code /ADMIN} and the {@linkplain RequestPath#aliases alias} {@code /index.php/admin} do not match a route for
-     * {@code /admin}, but may lead to the same page. Allocates nothing for an unambiguous path without aliases.
+     * Returns whether the request's path might be another spelling of a protected path. For example, {@code /ADMIN} and
+     * {@code /index.php/admin} do not match a route for {@code /admin}, but an application may serve the same page. See
+     * {@link RequestPath#aliases}.
+     *
+     * <p>Allocates nothing for ordinary paths.
      */
     public boolean mayResembleProtectedPath(RequestHead head) {
         if (!mayProtectPaths || !head.hasPath() || !isDivided(head)) {
@@ -202,10 +205,10 @@ public final class RouteTable {
     }
 
     /**
-     * Returns how many leading bytes of {@code path} matter when it is matched against the routes and rewrites of the
-     * request's host. See {@link RequestPath#reach}.
+     * Returns how many leading bytes of the path can affect routing or rewriting for the request's host. See {@link
+     * RequestPath#reach}.
      *
-     * @param directory a prefix to put in front of the path for the route lookup; may be empty
+     * @param directory prepended to the path before the lookup; may be empty
      */
     public int reach(RequestHead head, String directory, RequestPath path) {
         byte[] beginning = (directory + path.beginning()).getBytes(StandardCharsets.ISO_8859_1);
@@ -222,7 +225,7 @@ public final class RouteTable {
         return reach;
     }
 
-    /** Returns the length in bytes of the longest prefix that any rewrite on the request's host removes or adds. */
+    /** Returns the byte length of the longest prefix that a rewrite can add or remove on the request's host. */
     public int rewriteReach(RequestHead head) {
         int reach = 0;
         for (PathIndex paths : fitting(head.bytes, head.hostStart, head.hostEnd - head.hostStart)) {
@@ -232,8 +235,7 @@ public final class RouteTable {
     }
 
     /**
-     * Lists all routes for a host in order of precedence, for display. {@link #match} selects the first whose path also
-     * matches.
+     * Lists a host's routes for display, in the order in which {@link #match} tries them.
      *
      * @param host the host name without a port
      */
@@ -263,8 +265,8 @@ public final class RouteTable {
     }
 
     /**
-     * Returns whether routing depends on the path for the request's host. It does not if the host's only route is for
-     * {@code /}, or if the host has no routes. Allocates nothing.
+     * Returns whether the request's host has a route for some path other than {@code /}, so that routing depends on the
+     * path. Allocates nothing.
      */
     public boolean isDivided(RequestHead head) {
         PathIndex closest = hosts.closest(head.bytes, head.hostStart, head.hostEnd - head.hostStart);
@@ -273,9 +275,9 @@ public final class RouteTable {
     }
 
     /**
-     * Returns whether access filters may apply to just a part of the request's host. This requires that the host
-     * {@linkplain #isDivided is routed by path}, for example with separate routes for {@code /} and {@code /admin}.
-     * False positives are possible. Allocates nothing.
+     * Returns whether the request's host may have access filters on some paths but not on others. An example is a host
+     * with {@linkplain #isDivided separate routes} for a public {@code /} and a protected {@code /admin}. False
+     * positives are possible. Allocates nothing.
      */
     public boolean mayHaveProtectedPart(RequestHead head) {
         if (!isDivided(head)) {
@@ -286,7 +288,7 @@ public final class RouteTable {
     }
 
     /**
-     * Returns whether any route reachable for a host requires a client certificate.
+     * Returns whether any route that applies to the host requires a client certificate.
      *
      * @param host the TLS server name, or empty if there is none
      */

@@ -86,21 +86,19 @@ public final class Snapshot {
         return http.get(listener);
     }
 
-    /** The routes of an HTTP listener; null after it was closed. */
+    /** Returns the routes of an HTTP listener, or null if the listener has been closed. */
     public @Nullable RouteTable routes(ListenerHandle listener) {
         CompiledListener compiled = http.get(listener);
         return compiled == null ? null : compiled.routes();
     }
 
     /**
-     * Finds the route table with the access rules to check for a request from a parent load balancer.
+     * Returns the public route table, for checking whether a request from a parent load balancer may access its path.
      *
-     * <p>A listener for parents has the routes of only one application. However, a second application may point to the
-     * same server and restrict a path such as {@code /admin}. To reveal such rules, this method returns the table that
-     * would route the request if it came from an ordinary client.
+     * <p>Parents connect to a special listener that knows only one application. But a second application on the same
+     * server may restrict a path such as {@code /admin}. Only the public table contains that restriction.
      *
-     * @return the table, or null (without allocating) if the host has no {@linkplain RouteTable#mayHaveProtectedPart
-     *     access-controlled part}
+     * @return the table, or null (without allocating) if the host has no restricted paths
      */
     public @Nullable RouteTable protectedRoutesAround(Route ofParents, RequestHead head) {
         for (RouteTable routes : ofClients) {
@@ -128,7 +126,7 @@ public final class Snapshot {
         return certificates;
     }
 
-    /** The upstream of a TCP or UDP listener; null after it was closed. */
+    /** Returns the upstream of a TCP or UDP listener, or null if the listener has been closed. */
     public @Nullable Upstream session(ListenerHandle listener) {
         return sessions.get(listener);
     }

@@ -1,6 +1,6 @@
 /**
- * Finds the upstream for a host and a path. The tables are compiled once per spec and read without locks and without creating
- * objects.
+ * Finds the upstream for a host and path. The routing tables are built once per configuration change. Lookups neither
+ * lock nor allocate.
  */
 @NullMarked
 package io.scrimplb.proxy.routing;

@@ -1,6 +1,6 @@
 package io.scrimplb.proxy.spec;
 
-/** The state that an operator has set for an endpoint, from least to most restrictive. */
+/** An endpoint state set by an operator. The constants are ordered from least to most restrictive. */
 public enum AdminState {
     /** The endpoint receives requests normally. */
     ENABLED,

@@ -48,8 +48,8 @@ public sealed interface BalancePolicy {
     }
 
     /**
-     * The "power of two choices" policy. It compares the next endpoint in round-robin order with a random one, and
-     * picks the random one only if it is clearly faster or less loaded.
+     * The "power of two choices" policy. It considers two endpoints: one chosen by round robin and one at random. The
+     * random endpoint wins only if it is clearly faster or less loaded.
      */
     record TwoChoices() implements BalancePolicy {
         @Override

@@ -86,8 +86,8 @@ public final class CertificateValidator {
         try {
             alternatives = leaf.getSubjectAlternativeNames();
         } catch (CertificateParsingException e) {
-            // Return no names if the subject alternative names are malformed. The common name is used only when they
-            // are absent.
+            // The subject alternative names are malformed. Return an empty set instead of falling back to the common
+            // name.
             return names;
         }
         if (alternatives == null) {

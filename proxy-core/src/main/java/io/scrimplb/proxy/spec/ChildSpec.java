@@ -1,11 +1,10 @@
 package io.scrimplb.proxy.spec;
 
 /**
- * Describes an endpoint that is itself a load balancer (a child), and forwards requests to endpoints of its own.
+ * Describes a child load balancer, which this proxy treats as a single endpoint.
  *
- * @param endpoints the number of endpoints behind the child, at least 1; {@link QueueSpec#maxInFlight} is multiplied by
- *     this number
- * @param levels the number of load balancers on the longest path to any of those endpoints, at least 1
- * @param ready false if all those endpoints have stopped
+ * @param endpoints the number of endpoints behind the child, at least 1. It scales {@link QueueSpec#maxInFlight}
+ * @param levels the depth of the child's load balancer tree; 1 if the child has no children
+ * @param ready false if all endpoints behind the child have stopped
  */
 public record ChildSpec(int endpoints, int levels, boolean ready) {}

@@ -4,11 +4,10 @@ import java.security.cert.X509Certificate;
 import java.util.List;
 
 /**
- * Requires a client certificate (mutual TLS), and rejects other clients with a 403. The certificate is requested in the
- * TLS handshake and checked on every request.
+ * Requires mutual TLS. Every request is checked, and gets a 403 unless the client presented a trusted certificate in
+ * the handshake.
  *
- * @param authorities the trusted certificates, at least one; a client's certificate must be in this list or be signed
- *     by an entry in it
+ * @param authorities the trusted CA certificates or individual client certificates; must not be empty
  */
 public record ClientCertificateSpec(List<X509Certificate> authorities) implements FilterSpec {
     /** The header that carries the client certificate's subject, as ASCII in RFC 4514 format. */
@@ -33,8 +32,8 @@ public record ClientCertificateSpec(List<X509Certificate> authorities) implement
     }
 
     /**
-     * Returns true, so that this filter also applies to raw TCP and other connections that are relayed without parsing.
-     * The proxy cannot see a client certificate on those, so it rejects them rather than letting them bypass the check.
+     * Returns true, so that the filter also applies to non-HTTP traffic such as raw TCP. That traffic is always
+     * rejected, because the proxy cannot see a client certificate there.
      */
     @Override
     public boolean judgesConnections() {

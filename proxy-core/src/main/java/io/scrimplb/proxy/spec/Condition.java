@@ -6,19 +6,18 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Selects the requests to which a filter applies. A request must match at least one value of every non-empty component.
- * Conditions see the request as the client sent it, without other filters' changes; see {@link ConditionalSpec} for
- * rewritten paths.
+ * Selects the requests to which a filter applies. Values within a list are combined with OR, and the non-empty lists
+ * with AND. Conditions are tested against the original request; see {@link ConditionalSpec} for rewritten paths.
  *
  * @param domains host patterns, as in a {@link RouteSpec}
- * @param paths path prefixes of whole segments, as in a {@link RouteSpec}
+ * @param paths path prefixes, as in a {@link RouteSpec}
  * @param exactPaths complete paths, in the same format
- * @param suffixes suffixes such as {@code .php}, which may match any path segment; in {@code unless}, only the last
- *     segment is matched
- * @param methods upper-case methods; {@code GET} includes {@code HEAD}
+ * @param suffixes suffixes such as {@code .php}. A "when" condition tests every path segment, and an "unless" condition
+ *     only the last
+ * @param methods upper-case methods. GET also matches HEAD
  * @param clients CIDR ranges or single addresses
- * @param headers the accepted values of each header, all of which must match; a trailing {@code *} makes a value a
- *     prefix
+ * @param headers the accepted values by header name. Every listed header must match. A value may end with the wildcard
+ *     {@code *}
  */
 public record Condition(
         List<String> domains,

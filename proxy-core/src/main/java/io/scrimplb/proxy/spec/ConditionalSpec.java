@@ -6,19 +6,19 @@ import java.util.function.UnaryOperator;
 /**
  * Applies a filter only to matching requests.
  *
- * <p>If the filter {@linkplain #protection protects the application}, these rules keep clients from bypassing it:
+ * <p>For a {@linkplain #protection protective} filter, extra rules prevent bypasses:
  *
  * <ul>
- * <li>{@code when} ignores case and a trailing slash, whereas {@code unless} matches strictly.
- * <li>An ambiguous path is rejected with 400 if only some of its interpretations match.
- * <li>The filter also applies if the conditions match the path produced by a {@link RewriteSpec}, or the {@linkplain
- * LocalContent file} that is served.
+ * <li>The "when" condition ignores case and a trailing slash. The "unless" conditions match strictly.
+ * <li>An ambiguous path gets a 400 if only some of its interpretations match.
+ * <li>The conditions are also tested against the {@linkplain RewriteSpec rewritten} path and the served {@linkplain
+ * LocalContent file}.
  * </ul>
  *
- * <p>{@code unless} may exempt the OPTIONS method from access control to allow CORS preflights. If a request passes for
- * that reason alone, its query is removed, and the client receives only the status and CORS headers.
+ * <p>To allow CORS preflights, the OPTIONS method can be exempted from access control. Such a request is forwarded
+ * without its query, and the client receives only the status and CORS headers.
  *
- * @param unless the filter is skipped if any of these conditions matches
+ * @param unless the exemptions. The filter is skipped if any of them matches
  * @param filter the filter, which must not itself be conditional
  */
 public record ConditionalSpec(Condition when, List<Condition> unless, FilterSpec filter) implements FilterSpec {
@@ -27,11 +27,9 @@ public record ConditionalSpec(Condition when, List<Condition> unless, FilterSpec
     }
 
     /**
-     * Treats a conditional filter that replaces request headers as access control. Any other filter keeps its own level
-     * of protection.
-     *
-     * <p>An application may trust a header because the proxy overwrites it. A client that evaded the conditions could
-     * forge that header, so the conditions must be matched as strictly as those of an access rule.
+     * Returns the wrapped filter's protection level, raised to {@code ACCESS} if the filter overwrites request headers.
+     * Such a filter is security-critical, because a client that evaded it could forge headers that the application
+     * trusts.
      */
     @Override
     public Protection protection() {

@@ -4,21 +4,21 @@ import java.net.InetSocketAddress;
 import java.util.Optional;
 
 /**
- * One address of an upstream. An endpoint is identified by its upstream, address and member. While these are unchanged,
- * its state, such as the number of requests in flight, survives a swap.
+ * One address of an upstream. An endpoint keeps its runtime state across configuration changes, as long as its
+ * upstream, address and member stay the same.
  *
- * @param member the ID of the member that offers the endpoint, or {@link #STATIC_MEMBER}
+ * @param member the ID of the member that announced the endpoint, or {@link #STATIC_MEMBER}
  * @param address the application's resolved address
- * @param weight the relative share of requests, from 0 to 1000; with 0, only clients with its sticky cookie are served
- * @param suspected whether the cluster suspects that the member has failed; the endpoint is then used only for existing
- *     sessions or as a last resort
- * @param leaving whether the member is about to leave; the endpoint is then used only as a last resort
+ * @param weight the relative share of requests, from 0 to 1000. An endpoint with weight 0 serves only sticky sessions
+ * @param suspected whether the member may have failed. If so, the endpoint is used only for existing sessions or as a
+ *     last resort
+ * @param leaving whether the member is about to leave. If so, the endpoint is used only as a last resort
  * @param state the state set by the operator
  * @param version the application version, used by {@link SplitSpec}; may be empty
- * @param child describes the child load balancer at this address; empty for an application
+ * @param child present if the endpoint is a child load balancer
  * @param check a health check that overrides the upstream's check
- * @param name distinguishes the endpoint from its member's other endpoints in the upstream; may be empty
- * @param content the directory or Unix socket behind the endpoint; empty if the application listens on the port itself
+ * @param name distinguishes endpoints on the same member; may be empty
+ * @param content present if the endpoint serves a directory or Unix socket
  */
 public record EndpointSpec(
         String member,
@@ -36,8 +36,8 @@ public record EndpointSpec(
     public static final String STATIC_MEMBER = "static";
 
     /**
-     * The endpoint name that marks a placeholder for an application that was stopped on purpose. The proxy never sends
-     * a request to such an endpoint, even if it is reported as ready.
+     * The name of the placeholder endpoint that represents a deliberately stopped application. The placeholder never
+     * receives requests, even if it is reported as ready.
      */
     public static final String STOPPED = "[stopped]";
 
@@ -55,7 +55,7 @@ public record EndpointSpec(
         this(member, address, weight, suspected, leaving, state, version, child, check, "", Optional.empty());
     }
 
-    /** Creates an endpoint for an application rather than a child load balancer. */
+    /** Creates an ordinary endpoint, one that is not a child load balancer. */
     public EndpointSpec(
             String member,
             InetSocketAddress address,

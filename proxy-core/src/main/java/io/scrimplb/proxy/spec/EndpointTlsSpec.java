@@ -13,9 +13,7 @@ import java.util.Optional;
  * @param insecure whether to accept any certificate, which lets an attacker on the network read and modify the traffic
  */
 public record EndpointTlsSpec(List<X509Certificate> authorities, Optional<String> serverName, boolean insecure) {
-    /**
-     * Requires a certificate that is valid for the endpoint's IP address and signed by a CA in the JDK's trust store.
-     */
+    /** The default settings, which use the JDK's trust store. The certificate must match the endpoint's IP address. */
     public static final EndpointTlsSpec DEFAULT = new EndpointTlsSpec(List.of(), Optional.empty(), false);
 
     public EndpointTlsSpec {

@@ -7,14 +7,14 @@ import java.util.Optional;
 /**
  * A health check that the proxy periodically sends to every endpoint of an upstream.
  *
- * @param path the path and optional query of a GET request; if empty, or with {@link EndpointProtocol#RAW}, the check
- *     only connects
+ * @param path the path to GET, with an optional query. If empty, the check only opens a connection. Ignored for {@link
+ *     EndpointProtocol#RAW} endpoints
  * @param host the Host header; defaults to the host of the {@link SiteSpec}, or else the endpoint's address
  * @param expectedStatus the status codes that count as success
- * @param interval the positive time between checks, to which up to 10% jitter is applied
- * @param timeout the positive time limit for one check
- * @param up the number of consecutive successes that make an endpoint healthy, at least 1
- * @param down the number of consecutive failures that make an endpoint unhealthy, at least 1
+ * @param interval the time between checks, with up to 10% jitter; must be positive
+ * @param timeout the time limit for one check; must be positive
+ * @param up the number of consecutive successes that make an endpoint healthy; at least 1
+ * @param down the number of consecutive failures that make an endpoint unhealthy; at least 1
  */
 public record HealthCheckSpec(
         Optional<String> path,

@@ -7,11 +7,11 @@ import java.util.Optional;
  * Specifies how the proxy detects and handles failing endpoints in an upstream.
  *
  * @param check the periodic health check, if any
- * @param maxEjectedPercent the maximum percentage of endpoints ejected for failed requests, from 0 (never eject) to 100
- * @param slowStart the ramp-up time for an endpoint that joins at least two others; 0 to disable
- * @param retryTimeout how long an idempotent request waits for a response before it is retried on another endpoint;
- *     empty to disable
- * @param site the public address that health checks report to the application
+ * @param maxEjectedPercent the percentage of endpoints that may be ejected for failing requests, from 0 to 100
+ * @param slowStart the ramp-up time for a new endpoint; 0 to disable. Applies only if there are at least two other
+ *     endpoints
+ * @param retryTimeout how long to wait before retrying an idempotent request on another endpoint; empty to disable
+ * @param site the application's public address, which is sent in health check requests
  * @param timeouts the endpoint timeouts
  * @param reuse which requests may reuse an HTTP/1.1 connection
  */
@@ -28,11 +28,12 @@ public record HealthSpec(
         ALWAYS,
 
         /**
-         * Only requests that are safe to retry may reuse a plaintext connection. All others open a new one.
+         * Only requests that are safe to retry may reuse a plaintext connection. Other requests, such as a POST, open a
+         * new connection.
          *
-         * <p>This avoids errors when an endpoint stops abruptly. If a reused connection breaks, the proxy cannot tell
-         * whether the request was processed, so it cannot resend a POST. A new connection would be refused before
-         * anything is sent, so the POST can go to another endpoint.
+         * <p>This avoids errors when an endpoint has crashed. Connecting then fails before the POST is sent, so the
+         * proxy can safely try another endpoint. On a reused connection, the proxy could not tell whether the POST had
+         * been processed.
          */
         IF_REPEATABLE,
 

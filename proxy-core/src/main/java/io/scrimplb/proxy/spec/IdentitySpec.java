@@ -3,15 +3,14 @@ package io.scrimplb.proxy.spec;
 import java.util.List;
 
 /**
- * Specifies who may send identity headers, such as {@code Remote-User}, to applications. Before any filter runs, the
- * proxy removes the well-known identity headers, as well as path override headers such as {@code X-Original-URL}.
- * Filters may set them afterwards.
+ * Specifies who may send identity headers, such as {@code Remote-User}. The proxy strips these headers from incoming
+ * requests before filters run. It also strips headers that override the path, such as {@code X-Original-URL}.
  *
- * <p>By default, they are removed even from the requests of a {@linkplain ProxySpec#trustedProxies trusted proxy},
- * because most proxies would pass on a header that a client has forged.
+ * <p>A {@linkplain ProxySpec#trustedProxies trusted proxy} is not automatically exempt, because most proxies forward
+ * forged headers.
  *
- * @param headers additional identity headers to remove
- * @param proxies the CIDR ranges whose requests keep these headers
+ * @param headers custom identity headers to strip in addition to the well-known ones
+ * @param proxies the CIDR ranges that may send identity headers
  */
 public record IdentitySpec(List<String> headers, List<String> proxies) {
     /**

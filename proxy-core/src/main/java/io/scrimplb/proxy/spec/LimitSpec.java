@@ -5,16 +5,16 @@ import java.time.Duration;
 /**
  * Limits on the resources that clients can consume.
  *
- * @param headerBytes the maximum size of a request or response head, from 1024 to 262144 bytes; a larger request
- *     receives a 431
- * @param headerCount the maximum number of request headers, from 1 to 1000; a request with more receives a 431
- * @param connections the maximum number of client connections across all listeners, at least 1; excess connections are
- *     closed immediately
- * @param connectionsPerClient the connection limit per IPv4 address or IPv6 /64. Trusted proxies are exempt, but the
- *     clients in their PROXY headers are not
- * @param minBytesPerSecond the minimum rate at which a client must send its body and read the response while the proxy
- *     is waiting only for the client; 0 to disable
- * @param rateGrace the period over which the rate is measured, from 1 s to 1 h; a shorter pause never aborts a request
+ * @param headerBytes the maximum size of a request or response head, from 1024 to 262144 bytes. Larger requests get a
+ *     431
+ * @param headerCount the maximum number of request headers, from 1 to 1000. Requests with more get a 431
+ * @param connections the maximum total number of client connections, at least 1. Excess connections are closed
+ *     immediately
+ * @param connectionsPerClient the connection limit per IPv4 address or IPv6 /64. For a trusted proxy, it applies only
+ *     to the client address in the PROXY header
+ * @param minBytesPerSecond a client's minimum upload and download rate; 0 to disable. Only time spent waiting for the
+ *     client counts
+ * @param rateGrace the period over which that rate is averaged, from 1 s to 1 h
  */
 public record LimitSpec(
         int headerBytes,

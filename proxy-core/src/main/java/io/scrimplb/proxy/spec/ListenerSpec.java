@@ -18,11 +18,8 @@ public sealed interface ListenerSpec permits HttpListenerSpec, TcpListenerSpec, 
     InetSocketAddress address();
 
     /**
-     * Tells whether this listener is reserved for parent load balancers, which sit in front of this one and forward
-     * traffic to it. Such a listener serves a single application version.
-     *
-     * @return the {@link EndpointSpec#version} that the listener serves, or empty if the listener is for ordinary
-     *     clients
+     * A listener for parent load balancers serves a single application version. Returns that version, or empty if this
+     * listener is for ordinary clients. See {@link EndpointSpec#version}.
      */
     Optional<String> forParents();
 }

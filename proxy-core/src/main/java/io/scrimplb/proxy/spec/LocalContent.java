@@ -7,27 +7,25 @@ import org.jspecify.annotations.Nullable;
 /**
  * Describes the directory, Unix socket or child load balancer behind an endpoint.
  *
- * <p>An endpoint may serve a different path than the one requested, such as {@code /docs/index.html} for {@code
- * /docs/}. This description lets the proxy apply access control to the path that is actually served.
+ * <p>An endpoint may serve a different path than requested, such as {@code /docs/index.html} for {@code /docs/}. This
+ * record lets the proxy check access to the actual path.
  *
- * @param id identifies the program behind the endpoint; endpoints on one machine that lead to the same program share
- *     the ID
- * @param substitutes the names of the index files, and the path of the fallback file (which starts with a slash); empty
- *     unless the endpoint is a directory
- * @param rewrites present if the endpoint is a child load balancer and it, or anything behind it, may change a
- *     request's path
+ * @param id identifies the content. Endpoints on the same machine may share an ID
+ * @param substitutes a directory's index files (such as {@code index.html}) and its fallback file (such as {@code
+ *     /app.html}, with a leading slash)
+ * @param rewrites how a child load balancer may rewrite paths, if at all
  */
 public record LocalContent(String id, List<String> substitutes, Optional<Rewrites> rewrites) {
     /**
-     * The header with which the proxy controls substitute paths. A substitute is a path that an endpoint serves in
-     * place of the requested one, such as {@code /docs/index.html} for {@code /docs/}. Access rules must cover that
-     * path too.
+     * The header that controls substitute paths. For example, an endpoint may serve {@code /docs/index.html} as a
+     * substitute for {@code /docs/}. The proxy must check access to the substitute too, which takes three steps:
      *
-     * <p>To ask which substitutes a request would lead to, the proxy sends the value {@link #QUESTION}. The endpoint
-     * replies with 204 and one such header per percent-encoded substitute, or with {@link #NO_SUBSTITUTE}. A child load
-     * balancer lists both its own rewritten path and its endpoint's substitutes.
-     *
-     * <p>To limit which substitutes the endpoint may serve, the proxy sends the permitted paths, separated by spaces.
+     * <ol>
+     * <li>The proxy sends a query with this header set to {@link #QUESTION}.
+     * <li>The endpoint replies with status 204 and repeats the header for each percent-encoded substitute. If there are
+     * none, the value is {@link #NO_SUBSTITUTE}. A child load balancer also lists its own rewritten path.
+     * <li>The proxy forwards the real request. The header now lists the permitted substitutes, separated by spaces.
+     * </ol>
      */
     public static final String FILE_HEADER = "Scrimp-File";
 
@@ -35,10 +33,9 @@ public record LocalContent(String id, List<String> substitutes, Optional<Rewrite
     public static final String NO_SUBSTITUTE = "none";
 
     /**
-     * Lists how an application's request paths may be rewritten after they leave this proxy, by a child load balancer
-     * or by further load balancers behind it.
+     * Lists the path rewrites that a child load balancer or its descendants may apply.
      *
-     * @param complete false if there are more rewrites than those listed
+     * @param complete false if the list was truncated
      */
     public record Rewrites(List<Replacement> replacements, boolean complete) {
         public Rewrites {

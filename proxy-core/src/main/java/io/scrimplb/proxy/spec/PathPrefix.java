@@ -26,8 +26,9 @@ public final class PathPrefix {
     private PathPrefix() {}
 
     /**
-     * Returns what is wrong with a prefix, or null if it is valid. The text is worded to follow the prefix in a
-     * sentence, for example "does not start with a slash".
+     * Validates a path prefix.
+     *
+     * @return an error phrase such as "does not start with a slash", or null if the prefix is valid
      */
     public static @Nullable String fault(String path) {
         if (isPattern(path)) {

@@ -1,6 +1,9 @@
 package io.scrimplb.proxy.spec;
 
-/** Whether a connection to an endpoint begins with the client's address, in the format of HAProxy's PROXY protocol. */
+/**
+ * The version of HAProxy's PROXY protocol to use, if any. The protocol passes the client's address to an endpoint at
+ * the start of a connection.
+ */
 public enum ProxyProtocol {
     NONE,
     /** Version 1 of the PROXY protocol, whose header is a line of text. */

@@ -3,17 +3,17 @@ package io.scrimplb.proxy.spec;
 import java.util.List;
 
 /**
- * The complete configuration of a proxy. Immutable; a new spec replaces the old one in a single swap.
+ * The complete configuration of a proxy. Immutable; a change replaces the whole spec atomically.
  *
- * @param revision increases with every change. Shown in the status, otherwise unused
- * @param listeners sockets to open, with unique names
- * @param routes for requests at HTTP listeners
- * @param upstreams the groups of endpoints for routes and TCP listeners, with unique names
- * @param tls certificates and other settings of TLS listeners
- * @param limits on what clients and backends can make the proxy hold
- * @param timeouts for each phase of a connection
- * @param trustedProxies networks in CIDR form whose forwarding headers and PROXY headers are trusted
- * @param identity the identity headers that clients cannot send, and the proxies that can
+ * @param revision a number that increases with every change; used only for display
+ * @param listeners the ports to open. Listener names must be unique
+ * @param routes the routes of the HTTP listeners
+ * @param upstreams the groups of endpoints that receive traffic. Upstream names must be unique
+ * @param tls certificates and other settings for TLS listeners
+ * @param limits the resource limits for clients and backends
+ * @param timeouts the timeout for each phase of a connection
+ * @param trustedProxies the CIDR ranges that may send forwarding headers and PROXY headers
+ * @param identity which headers identify a user, and which proxies may send them
  */
 public record ProxySpec(
         long revision,

@@ -16,15 +16,14 @@ public record QueueSpec(int maxInFlight, int maxWaiting, Duration maxWait) {
     public static final QueueSpec DEFAULT = new QueueSpec(Integer.MAX_VALUE, 100, Duration.ofSeconds(5));
 
     /**
-     * Maximum number of queued requests while an application is paused or asleep, or while one version is taking over
-     * from another. It is enough for 500 requests per second during a 20 s restart. Queued requests also count against
-     * the memory budget.
+     * The queue limit while an application is paused, asleep or switching versions. At 500 requests per second, the
+     * queue can bridge a 20 s restart. Queued requests also count against the memory budget.
      */
     public static final int MAX_HELD = 10_000;
 
     /**
-     * How long a request waits for a paused or sleeping application before it receives a 503. Clients and proxies in
-     * front rarely wait longer.
+     * How long a request waits for a paused or sleeping application before getting a 503. Most clients and front
+     * proxies would give up by then anyway.
      */
     public static final Duration MAX_HOLD = Duration.ofMinutes(1);
 

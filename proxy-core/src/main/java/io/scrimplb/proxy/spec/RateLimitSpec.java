@@ -5,15 +5,15 @@ import java.time.Duration;
 /**
  * Limits each client's request rate. Excess requests receive a 429 with {@code Retry-After}.
  *
- * <p>Clients are tracked in a table of limited size, where the clients of one limit can evict those of another. Each
- * tenant therefore has a separate table.
+ * <p>Clients are tracked in fixed-size tables. Each tenant has a separate table, so tenants cannot evict each other's
+ * entries.
  *
  * @param requests the number of requests per period, from 1 to 1,000,000
  * @param per the period, from 1 s to 1 h
  * @param burst the number of requests that an idle client may send at once, from 1 to 1,000,000
- * @param header the request header that identifies a client, such as an API key; the client's address is used if this
- *     is empty or the header is missing
- * @param tenant the tenant whose table is used, or empty for the main table
+ * @param header the header that identifies a client, such as an API key header; may be empty. The fallback is the
+ *     client's address
+ * @param tenant the tenant that owns this limit, or empty for none
  */
 public record RateLimitSpec(int requests, Duration per, int burst, String header, String tenant) implements FilterSpec {
     /** Creates a limit that belongs to no tenant. */

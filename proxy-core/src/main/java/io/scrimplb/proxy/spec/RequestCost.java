@@ -3,10 +3,10 @@ package io.scrimplb.proxy.spec;
 import java.util.Optional;
 
 /**
- * The resources that a running request uses on its endpoint's machine.
+ * The CPU and memory that an endpoint needs while it processes one request.
  *
- * @param path the path prefix to which this cost applies; empty for all paths
- * @param header a header that the request must have; empty for any request
+ * @param path restricts this cost to requests under a path prefix; empty for all paths
+ * @param header restricts this cost to requests with this header; empty for all requests
  * @param cores the number of CPU cores, not negative
  * @param memoryBytes the memory, not negative
  */

@@ -3,13 +3,14 @@ package io.scrimplb.proxy.spec;
 import java.util.List;
 
 /**
- * Rewrites the path or host sent to the application, and maps the response's {@code Location} and cookies back. The
- * request is not rerouted. Rewrites always run after all other filters. If several apply, the first path and the first
- * host win.
+ * Rewrites a request's path or host, without rerouting the request. The rewrite is reversed in the response's cookies
+ * and {@code Location} header.
  *
- * @param prefixes path prefixes as in a {@link RouteSpec}; the longest match is replaced, and the path is unchanged if
- *     none matches
- * @param whole whether {@code path} replaces the whole path instead of a prefix
+ * <p>Rewrites run after all other filters. The path and the host are each changed at most once, by the first applicable
+ * rewrite.
+ *
+ * @param prefixes the path prefixes to replace, in {@link RouteSpec} syntax. The longest match is used
+ * @param whole true to replace the whole path instead of a prefix
  * @param path the replacement; empty to keep the path
  * @param host the new {@code Host} header, also used for health checks; empty to keep the host
  */
@@ -18,10 +19,7 @@ public record RewriteSpec(List<String> prefixes, boolean whole, String path, Str
         prefixes = List.copyOf(prefixes);
     }
 
-    /**
-     * Supplies default path prefixes to rewrite. Returns a copy that uses {@code ofRoutes}, or this spec if it already
-     * has prefixes of its own.
-     */
+    /** If this spec has no path prefixes, returns a copy with the given prefixes. Otherwise returns this spec. */
     public RewriteSpec orWith(List<String> ofRoutes) {
         return prefixes.isEmpty() ? new RewriteSpec(ofRoutes, whole, path, host) : this;
     }

@@ -6,20 +6,19 @@ import java.util.Locale;
 /**
  * Routes requests to an upstream by host and path.
  *
- * <p>An exact host takes precedence over a wildcard, a longer wildcard over a shorter wildcard, and all of them over
- * {@code *}. Host matching ignores case and the port.
+ * <p>The most specific host wins: first an exact name, then the longest wildcard, and finally {@code *}. Host matching
+ * ignores case and the port.
  *
- * <p>Within a host, the longest path prefix wins. A prefix matches whole segments of the normalised path: {@code /api}
- * matches {@code /api} and {@code /api/x}, but not {@code /apix}.
+ * <p>Within a host, the longest path prefix wins. Prefixes match whole segments of the normalised path. For example,
+ * {@code /api} matches {@code /api} and {@code /api/x}, but not {@code /apix}.
  *
- * <p>Routes are also matched on a listener that redirects to HTTPS. There, a request is served only if its route is
- * {@code plain} or a trusted proxy received it over HTTPS.
+ * <p>A listener that redirects to HTTPS can have routes too. It skips the redirect if the route has {@code plain} set,
+ * or if a trusted proxy received the request over HTTPS.
  *
  * @param listener the name of the {@link HttpListenerSpec}
- * @param host {@code blog.example.com}, {@code *.example.com} (the star matches one or more labels) or {@code *};
- *     converted to lower case
- * @param pathPrefixes one or more prefixes that start with {@code /}; a list from {@link List#of} is shared rather than
- *     copied
+ * @param host {@code blog.example.com}, {@code *.example.com} or {@code *}; converted to lower case. A star matches one
+ *     or more labels
+ * @param pathPrefixes one or more prefixes that start with {@code /}
  * @param upstream the name of the {@link UpstreamSpec}, or {@link #NOBODY}
  * @param plain whether the route is exempt from its listener's HTTPS redirect
  */

@@ -1,10 +1,10 @@
 package io.scrimplb.proxy.spec;
 
 /**
- * A part of a spec that was left out, or a listener that could not be opened.
+ * An error in applying a spec, such as an invalid route or a port that cannot be opened.
  *
- * @param name identifies the part among other parts of the same kind; see {@link Kind}
- * @param message what is wrong, in one line
+ * @param name identifies the affected element; see {@link Kind}
+ * @param message a one-line description of the error
  */
 public record SpecProblem(Kind kind, String name, String message, Reason reason) {
 
@@ -19,7 +19,7 @@ public record SpecProblem(Kind kind, String name, String message, Reason reason)
     }
     /** The kind of spec element that a problem concerns. */
     public enum Kind {
-        // For these kinds, the problem carries the name that the element has in the spec.
+        // A problem with a listener, upstream or certificate is named after that element.
         LISTENER("listener"),
         UPSTREAM("upstream"),
         CERTIFICATE("certificate"),
@@ -29,11 +29,12 @@ public record SpecProblem(Kind kind, String name, String message, Reason reason)
         HTTP_CHALLENGE("challenge"),
         /** An ACME TLS-ALPN challenge. The problem's name is the host being validated. */
         TLS_CHALLENGE("challenge for"),
-        // These elements have no name in the spec, so the problem's name describes them, for example by host and path.
+        // Endpoints, routes and passthroughs have no names, so they are identified by a description such as the host
+        // and path.
         ENDPOINT("endpoint"),
         ROUTE("route"),
         PASSTHROUGH("passthrough of"),
-        // A spec has only one of each of these, so the problem's name is empty.
+        // The following settings are global, so their problems have an empty name.
         LIMITS("limits"),
         TIMEOUTS("timeouts"),
         TRUSTED_PROXIES("trusted-proxies");
@@ -55,7 +56,7 @@ public record SpecProblem(Kind kind, String name, String message, Reason reason)
         this(kind, name, message, Reason.INVALID);
     }
 
-    /** Returns whether a port could not be bound, in which case the same spec may succeed later. */
+    /** Returns whether the problem is a failure to bind a port. Retrying with the same spec may then succeed. */
     public boolean bindFailure() {
         return reason != Reason.INVALID && reason != Reason.HTTP3_UNAVAILABLE;
     }

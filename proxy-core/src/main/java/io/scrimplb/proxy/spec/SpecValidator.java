@@ -89,8 +89,8 @@ public final class SpecValidator {
     }
 
     /**
-     * Returns an error message for an invalid health check, or null if it is valid. The path and host are copied into
-     * HTTP requests, so they are validated to keep a cluster member from injecting headers.
+     * Validates a health check and returns an error message, or null if there is no error. The path and host are copied
+     * into HTTP requests, so without validation a cluster member could inject headers.
      */
     private static @Nullable String fault(HealthCheckSpec check) {
         if (!check.path().map(path -> CHECKED_PATH.matcher(path).matches()).orElse(true)) {
@@ -143,9 +143,9 @@ public final class SpecValidator {
     /**
      * Returns the valid routes of one host.
      *
-     * @param routes all routes of the host, at any listener, in the order of the spec
-     * @param httpListeners names of the valid HTTP listeners
-     * @param upstreams returns the protocol of a valid upstream by its name, or null
+     * @param routes the host's routes on all listeners, in their original order
+     * @param httpListeners the names of the valid HTTP listeners
+     * @param upstreams maps an upstream name to its protocol, or to null if the upstream is missing or invalid
      */
     public static List<RouteSpec> routes(
             List<RouteSpec> routes,

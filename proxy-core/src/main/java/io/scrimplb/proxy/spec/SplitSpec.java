@@ -5,18 +5,17 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Specifies how an upstream's traffic is split between groups of application versions. The upstream's policy selects an
- * endpoint within each group. A version that is not in any group receives no requests.
+ * Splits an upstream's traffic between groups of application versions. Within a group, the upstream's balancing policy
+ * selects the endpoint. Versions outside all groups receive no requests.
  *
- * <p>If the proxy cannot connect to the active versions, it normally fails over to a standby group. With {@code
- * servesElsewhere} it does not, because the fault may lie in its own network link. Requests then wait until a new spec
- * arrives or the active versions are reported as stopped.
+ * <p>A proxy that cannot reach the active versions normally fails over to a standby group. If other proxies can still
+ * reach them, however, the fault is probably local. Requests then wait for a new spec, or for confirmation that the
+ * versions have stopped.
  *
- * @param groups the groups in failover order; empty if versions do not matter
- * @param key identifies a client, so that it stays in the same group; if a request lacks the key, the client's address
- *     is used
- * @param pin an optional header or cookie that lets a request select any version, including a standby version
- * @param servesElsewhere whether another proxy may still be able to reach the active versions
+ * @param groups the groups in failover order; empty to ignore versions
+ * @param key how to identify a client, so that it stays in one group. The fallback is the client's address
+ * @param pin an optional header or cookie for requesting a specific version, even a standby version
+ * @param servesElsewhere whether other proxies may still reach the active versions
  */
 public record SplitSpec(List<Group> groups, HashKey key, Optional<HashKey> pin, boolean servesElsewhere) {
     /** No split, so all endpoints serve regardless of their version. */
@@ -27,7 +26,7 @@ public record SplitSpec(List<Group> groups, HashKey key, Optional<HashKey> pin, 
     }
 
     /**
-     * Creates a split for a standalone proxy, which fails over to a standby version without regard to other proxies.
+     * Creates a split for a standalone proxy. Such a proxy decides on its own when to fail over to a standby version.
      */
     public SplitSpec(List<Group> groups, HashKey key, Optional<HashKey> pin) {
         this(groups, key, pin, false);

@@ -4,9 +4,9 @@ import java.net.InetSocketAddress;
 import java.util.Optional;
 
 /**
- * A listener whose connections are relayed to one upstream as they are.
+ * A listener that relays raw TCP connections to one upstream.
  *
- * @param upstream name of the {@link UpstreamSpec}
+ * @param upstream the name of the {@link UpstreamSpec}
  */
 public record TcpListenerSpec(String name, InetSocketAddress address, String upstream, Optional<String> forParents)
         implements ListenerSpec {

@@ -3,15 +3,15 @@ package io.scrimplb.proxy.spec;
 import java.time.Duration;
 
 /**
- * The timeouts for each phase of a connection. All must be positive, and are enforced to within half a second.
+ * The timeouts for each phase of a connection. All must be positive. They are accurate to half a second.
  *
- * @param clientHeader the time to receive a request head, from its first byte; results in a 408
- * @param clientIdle the idle time between requests, or without progress during a request. A client that reads less than
- *     a socket buffer in this time counts as stalled
- * @param connect the time to connect to an endpoint, after which the next endpoint is tried
- * @param firstByte the time from the end of the request to the first response byte; results in a 504
- * @param tunnelIdle the idle time in a WebSocket, a TCP session or a response body, which may be a slow event stream
- * @param drain the time allowed for requests to finish when the proxy stops
+ * @param clientHeader the time allowed for receiving a request head, counted from its first byte. Expiry causes a 408
+ * @param clientIdle how long a client may be idle or make no progress. Reading less than one socket buffer does not
+ *     count as progress
+ * @param connect the time allowed for connecting to an endpoint. On expiry, the next endpoint is tried
+ * @param firstByte the time allowed between the end of the request and the start of the response. Expiry causes a 504
+ * @param tunnelIdle the idle timeout for WebSockets, TCP sessions and response bodies
+ * @param drain the time allowed for requests to finish at shutdown
  */
 public record TimeoutSpec(
         Duration clientHeader,

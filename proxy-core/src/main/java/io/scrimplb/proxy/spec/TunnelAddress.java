@@ -7,19 +7,18 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates synthetic addresses for backends that are reached through a tunnel.
+ * Creates synthetic IPv6 addresses for tunnelled backends.
  *
- * <p>Endpoints are identified by address, but the real addresses of these backends are not unique. For example, many
- * home networks contain 192.168.1.10. Each backend therefore gets an address in the unrouted range {@code 100::/64}
- * (RFC 6666).
+ * <p>Endpoints need unique addresses, but backends in different private networks can have the same real address. So
+ * each backend gets an address in the unrouted range {@code 100::/64} (RFC 6666).
  *
- * <p>A backend may also forward to other hosts, such as its containers. Such a host uses the backend's synthetic
- * address, with a host number in bits 16 to 63. The result stays within {@code 100::/16}, which the IETF has reserved.
+ * <p>For a container or other host behind a backend, bits 16 to 63 of the address hold a host number. The result lies
+ * in the reserved range {@code 100::/16}.
  */
 public final class TunnelAddress {
     private static final long PREFIX = 0x0100_0000_0000_0000L;
 
-    /** Mask for the address bits that say which host a backend should forward to, such as one of its containers. */
+    /** Mask for the host number, which identifies a container or other host behind a backend. */
     private static final long HOST_BITS = 0x0000_ffff_ffff_ffffL;
 
     private TunnelAddress() {}
@@ -44,16 +43,15 @@ public final class TunnelAddress {
     }
 
     /**
-     * Returns the synthetic address of the backend whose tunnel leads to {@code address}. For a container's address,
-     * for example, this is the backend that forwards to the container.
+     * Converts a host's synthetic address to the synthetic address of its backend. The host is typically a container.
      */
     public static InetAddress backendOf(InetAddress address) {
         return behind(address, 0);
     }
 
     /**
-     * Extracts from a synthetic address the number of the host, such as a container, that the backend should forward
-     * to. Returns 0 if the address refers to the backend itself.
+     * Returns the host number in a synthetic address. The number identifies a host behind the backend, such as a
+     * container. 0 means the backend itself.
      */
     public static long hostOf(InetAddress address) {
         return ByteBuffer.wrap(address.getAddress()).getLong() & HOST_BITS;

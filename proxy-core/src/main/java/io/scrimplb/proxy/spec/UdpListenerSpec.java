@@ -4,7 +4,8 @@ import java.net.InetSocketAddress;
 import java.util.Optional;
 
 /**
- * A UDP port whose datagrams are relayed to one upstream as they are. A TCP or HTTP listener may have the same port number.
+ * A UDP listener that forwards datagrams unchanged to one upstream. A TCP or HTTP listener may use the same port
+ * number.
  *
  * @param upstream name of the {@link UpstreamSpec}
  */

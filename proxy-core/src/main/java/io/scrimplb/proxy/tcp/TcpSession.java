@@ -40,15 +40,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Forwards a raw TCP connection. It connects to an endpoint, trying others on failure, and then hands both channels to
- * a {@link ByteRelay}. Client data that arrives earlier is buffered. Later routing changes don't affect the session.
+ * Forwards a raw TCP connection. The session tries endpoints until it can connect to one, and buffers the client's data
+ * meanwhile. It then hands both channels to a {@link ByteRelay}. Later routing changes don't affect the session.
  */
 public final class TcpSession extends SweepableHandler implements ByteRelay.Events {
     private static final Logger log = LoggerFactory.getLogger(TcpSession.class);
 
     /**
-     * A session counts as short if it sends the client at most this many bytes. The proxy delays a client that opens
-     * many sessions at once, but each short session that ends without an error lets a few more start immediately.
+     * A session counts as "short" if the client downloads at most 64 KiB. Clients that open many sessions at once are
+     * throttled, but each completed short session eases the throttling.
      */
     private static final int SHORT_SESSION_BYTES = 64 * 1024;
 
@@ -84,10 +84,7 @@ public final class TcpSession extends SweepableHandler implements ByteRelay.Even
 
     private boolean ended;
 
-    /**
-     * The task that tries again to route this session. It is set only while the session is waiting because the proxy's
-     * routes may be out of date.
-     */
+    /** The task that retries routing after a route update. Null unless this session is waiting for a route update. */
     private @Nullable Runnable unrouted;
 
     /** Bytes that arrived before there was a connection to an endpoint. */
@@ -197,10 +194,10 @@ public final class TcpSession extends SweepableHandler implements ByteRelay.Even
     }
 
     /**
-     * Connects to the next endpoint. The client's access is checked on every call, because the access rules may have
-     * changed while the session was queued.
+     * Connects to the next endpoint. Access rules are rechecked first, because they may have changed while the session
+     * was queued.
      *
-     * @param failure the error with which the session ends if there is no endpoint left to try or wait for
+     * @param failure the error to report if no endpoint is left
      */
     private void connectNext(Channel client, Upstream to, ErrorCause failure) {
         InetSocketAddress from = ClientAddresses.of(client).client();
@@ -219,8 +216,8 @@ public final class TcpSession extends SweepableHandler implements ByteRelay.Even
     }
 
     /**
-     * Checks on a session that is queued for an endpoint. It connects if the latest configuration has an endpoint
-     * available, and fails if it has waited too long.
+     * Called while the session waits for an endpoint. Connects if an endpoint has become available, or ends the session
+     * if the wait has timed out.
      */
     private void recheck() {
         Channel from = client;
@@ -265,8 +262,8 @@ public final class TcpSession extends SweepableHandler implements ByteRelay.Even
                 endpointAddress = endpoint.address();
                 connectNanos = loop.now() - first.begunNanos();
                 attempt.connected(endpoint, connectNanos);
-                // Remember the channel that connected. Attempts can run in parallel, so the field may still refer to a
-                // later attempt that lost.
+                // Store the attempt that succeeded. Attempts can run in parallel, so 'connecting' may currently hold a
+                // different attempt.
                 connecting = ctx.newSucceededFuture();
                 try {
                     join(client, ctx.channel());

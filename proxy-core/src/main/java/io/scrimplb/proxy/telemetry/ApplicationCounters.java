@@ -21,8 +21,8 @@ public final class ApplicationCounters {
     private final StripedCounters counters;
 
     /**
-     * The request and byte counters. They are separate from the much larger error counters, so that an application
-     * without errors never has to allocate those.
+     * The request and byte counters. The much larger error counters are kept separately, so that they can be allocated
+     * lazily.
      */
     private final StripedCounters usage;
 
@@ -45,7 +45,11 @@ public final class ApplicationCounters {
         counters.add(loop, cause.ordinal(), 1);
     }
 
-    /** Counts a retry with another endpoint. Only call on the event loop with this index. */
+    /**
+     * Records that a request was retried on another endpoint.
+     *
+     * @param loop the index of the calling event loop
+     */
     public void retry(int loop) {
         counters.add(loop, RETRIES, 1);
     }

@@ -1,6 +1,6 @@
 package io.scrimplb.proxy.telemetry;
 
-/** Why a datagram at a UDP port was dropped; the metric label {@code reason}. */
+/** The reasons for dropping a UDP datagram. Metrics report them in the {@code reason} label. */
 public enum DropReason {
     /**
      * The datagram is not valid QUIC, is too short or has an invalid token. Also used for a datagram from a parent load
@@ -10,9 +10,8 @@ public enum DropReason {
     /** The datagram does not belong to an open QUIC connection. */
     NO_CONNECTION("no-connection"),
     /**
-     * The proxy will not exchange datagrams with this address. An incoming datagram is refused if its sender is banned
-     * or not allowed, or is this proxy or one of its endpoints. An outgoing QUIC datagram is refused if the recipient's
-     * address has not been validated.
+     * The sender is not allowed: it is a blocked client, an endpoint or the proxy itself. Also used when a QUIC
+     * datagram may not be sent to an unvalidated address.
      */
     REFUSED("refused"),
     /** The datagram would start a new UDP flow or QUIC connection, but a limit has been reached. */

@@ -4,7 +4,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLongArray;
 import org.jspecify.annotations.Nullable;
 
-/** Counts the attempts to reach one endpoint. Event loops write, any thread may read. */
+/**
+ * Counts the attempts to reach one endpoint. Only event loops may update the counters, but any thread may read them.
+ */
 public final class EndpointCounters {
     private static final int CLASSES = StatusClass.values().length;
     private static final int RESPONSE_NANOS = CLASSES;
@@ -25,9 +27,10 @@ public final class EndpointCounters {
     private volatile @Nullable AtomicLongArray untaken;
 
     /**
-     * @param application name of the application
-     * @param backend address of the endpoint; the metric label {@code backend}. Members with the same address share the counters
-     * @param loops number of event loops
+     * @param application the application name
+     * @param backend the endpoint's address, used as a metric label. Endpoints with the same address share their
+     *     counters
+     * @param loops the number of event loops
      */
     public EndpointCounters(String application, String backend, int loops) {
         this.application = application;
@@ -66,8 +69,8 @@ public final class EndpointCounters {
     }
 
     /**
-     * Counts a failed attempt that has no 5xx status to show for it, such as a failed connection. Must be called on the
-     * event loop with the given index.
+     * Counts an attempt that failed without a 5xx response, for example because connecting failed. Must be called on
+     * the event loop with the given index.
      *
      * @param nowNanos the current {@link System#nanoTime()}
      */
@@ -134,8 +137,8 @@ public final class EndpointCounters {
     }
 
     /**
-     * Returns the number of attempts that failed to connect, received no valid and complete response, or received a
-     * status of 500 or above.
+     * Returns the number of failed attempts. Failures include connection errors, status codes of 500 and above, and
+     * missing, invalid or incomplete responses.
      */
     public long failures() {
         return counters.sum(StatusClass.SERVER_ERROR.ordinal()) + counters.sum(FAILED);
@@ -183,7 +186,8 @@ public final class EndpointCounters {
     }
 
     /**
-     * Returns the times to first byte in the {@link RecentPeriod#PERCENTILE} window.
+     * Returns the distribution of recent time-to-first-byte latencies. {@link RecentPeriod#PERCENTILE} defines the time
+     * window.
      *
      * @param nowNanos the current {@link System#nanoTime()}
      */

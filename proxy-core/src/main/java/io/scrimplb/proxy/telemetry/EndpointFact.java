@@ -12,9 +12,7 @@ public enum EndpointFact {
     DRAINING,
     /** An operator has disabled the endpoint, so it receives no requests or health checks. */
     DISABLED,
-    /**
-     * The cluster member that runs the endpoint has asked for requests to wait briefly, for example during a deploy.
-     */
+    /** The endpoint's backend has asked us to hold its requests briefly, for example during a deploy. */
     HELD,
     /** The application was stopped because it was idle, and will be started when the next request arrives. */
     SLEEPING,
@@ -24,10 +22,7 @@ public enum EndpointFact {
     UNHEALTHY,
     /** The endpoint is new or has changed, and has not passed a health check yet. */
     UNCHECKED,
-    /**
-     * The endpoint runs a version of the application that is kept on standby while another version receives the
-     * traffic.
-     */
+    /** The endpoint's application version is on standby. Another version receives the traffic. */
     WAITING;
 
     private final String label = name().toLowerCase(Locale.ROOT);

@@ -36,7 +36,7 @@ public enum ErrorCause {
     UNKNOWN_HOST("unknown-host"),
     NO_APPLICATIONS("no-applications"),
     NO_ENDPOINT("no-endpoint"),
-    /** All endpoints are at their concurrency limit, and the queue is full or the request timed out in it. */
+    /** All endpoints are at their concurrency limit. The request either found the queue full or waited too long. */
     OVERLOADED("overloaded"),
     LISTENER_GONE("listener-gone"),
     CONNECT_FAILED("connect-failed"),

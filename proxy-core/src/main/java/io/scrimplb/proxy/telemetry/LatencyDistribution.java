@@ -4,18 +4,14 @@ package io.scrimplb.proxy.telemetry;
  * A latency histogram. Histograms from several endpoints or load balancers can be merged without distorting the
  * percentiles. Not thread-safe.
  *
- * <p>The buckets are log-linear, as in HdrHistogram, with four equal buckets per power of two. The error of a
- * percentile is therefore at most 11%. Latencies below 0.13 ms share the first bucket, and latencies above 69 s share
- * the last.
+ * <p>The range between consecutive powers of two is divided into four equal buckets. Percentiles are accurate to within
+ * 11%. Latencies below 0.13 ms share the first bucket, and latencies above 69 s share the last.
  */
 public final class LatencyDistribution {
     /** Latencies below 2^17 ns (0.13 ms) all go into the first bucket. */
     private static final int FIRST_EXPONENT = 17;
 
-    /**
-     * The highest range that is divided into buckets starts at 2^35 ns and ends at 68.7 s. Longer latencies all go into
-     * the last bucket.
-     */
+    /** Latencies of 2^(35 + 1) ns (68.7 s) or more all go into the last bucket. */
     private static final int LAST_EXPONENT = 35;
 
     private static final int BITS = 2;

@@ -17,13 +17,13 @@ final class LatencyRecorder {
             AtomicReferenceFieldUpdater.newUpdater(LatencyRecorder.class, int[].class, "cells");
 
     /**
-     * The number of ints in one histogram: one that identifies the time period it covers, followed by one per bucket.
+     * The length of a histogram, in ints. The first int identifies the time period, and the rest are the bucket counts.
      */
     private static final int ROW = 1 + LatencyDistribution.BUCKETS;
 
     /**
-     * The number of ints reserved for one event loop's two histograms. It is padded to a multiple of 128 bytes to limit
-     * false sharing between loops, because processors load cache lines in pairs.
+     * The number of ints per event loop, enough for two histograms. To limit false sharing, the size is rounded up to a
+     * multiple of 128 bytes (two cache lines).
      */
     static final int STRIPE = (2 * ROW + 31) / 32 * 32;
 
@@ -57,8 +57,8 @@ final class LatencyRecorder {
     }
 
     /**
-     * Returns the array index of the histogram in which an event loop records the given time period. Each loop
-     * alternates between two histograms, so that the previous period stays readable while the current one is recorded.
+     * Returns the array offset of the histogram for an event loop and a time period. Even and odd periods use separate
+     * histograms, so the previous period remains available.
      */
     private static int rowOf(int loop, int period) {
         return loop * STRIPE + (period & 1) * ROW;

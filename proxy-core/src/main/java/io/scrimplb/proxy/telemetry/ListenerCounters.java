@@ -1,6 +1,9 @@
 package io.scrimplb.proxy.telemetry;
 
-/** Counts the connections, bytes and TLS handshakes of one listener. Event loops write, any thread may read. */
+/**
+ * Counts one listener's connections, bytes and TLS handshakes. Only event loops may update the counters, but any thread
+ * may read them.
+ */
 public final class ListenerCounters {
     private static final int OPENED = 0;
     private static final int CLOSED = 1;

@@ -1,9 +1,8 @@
 package io.scrimplb.proxy.telemetry;
 
 /**
- * The time window covered by recent statistics. Time is divided into equal periods, and the window consists of the
- * current and the previous period. Event loops maintain the statistics as they count, so no sampling thread is needed
- * and data is available on the first query.
+ * The time window for recent statistics. Time is divided into equal periods, and the window spans the current period
+ * and the previous period. The event loops update the statistics directly, so no sampling thread is needed.
  */
 public enum RecentPeriod {
     /** For rates: the last 4 to 9 seconds. */

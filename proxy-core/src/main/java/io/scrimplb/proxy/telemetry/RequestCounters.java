@@ -1,6 +1,9 @@
 package io.scrimplb.proxy.telemetry;
 
-/** Counts the requests for one application at one listener. Event loops write, any thread may read. */
+/**
+ * Counts one application's requests on one listener. Only event loops may update the counters, but any thread may read
+ * them.
+ */
 public final class RequestCounters {
     /** Application label for requests without a route. */
     public static final String NO_APPLICATION = "none";

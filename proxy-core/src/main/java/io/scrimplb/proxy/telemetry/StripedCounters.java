@@ -17,8 +17,8 @@ public final class StripedCounters {
             AtomicReferenceFieldUpdater.newUpdater(StripedCounters.class, long[].class, "cells");
 
     /**
-     * Each event loop's copy of the counters is padded to a multiple of 16 longs (128 bytes), to limit false sharing
-     * between loops. That is two cache lines, because processors load cache lines in pairs.
+     * Each event loop's counters are padded to a multiple of 16 longs to limit false sharing. Sixteen longs fill two
+     * cache lines, and processors load cache lines in pairs.
      */
     private static final int STRIPE_ALIGNMENT = 16;
 
@@ -29,10 +29,10 @@ public final class StripedCounters {
     private final int loops;
 
     /**
-     * The storage for all event loops. Each loop's section starts with its counters. If recent growth is tracked, two
-     * checkpoints follow, each with the number of a time period and the counter values at its start.
+     * The counter values, in one section per event loop. If recent increases are tracked, each section also holds two
+     * earlier copies of its counters. Each copy starts with the number of its time period.
      *
-     * <p>The array is allocated on first use, because most applications in a large cluster are idle for a long time.
+     * <p>Allocated on first use, because most applications in a large cluster stay idle for a long time.
      */
     private volatile long[] cells = NONE;
 
@@ -73,9 +73,9 @@ public final class StripedCounters {
     }
 
     /**
-     * Saves a checkpoint of one event loop's counters, once per time period, so that readers can compute how much they
-     * have grown recently. Call this before each update, on the event loop with the given index. Only for instances
-     * created by {@link #withRecent}.
+     * Saves a copy of an event loop's counters if a new time period has begun. The copy is the baseline for measuring
+     * recent increases. Each loop must call this method before every update. Requires an instance created by {@link
+     * #withRecent}.
      */
     void mark(int loop, long nowNanos) {
         long[] row = cells;
@@ -94,8 +94,8 @@ public final class StripedCounters {
     }
 
     /**
-     * Returns the array index of the counter values that were saved at the start of a time period. Two such checkpoints
-     * are used alternately, so that the previous period's stays readable.
+     * Returns the array index of the counter values saved at the start of {@code period}. Two slots are used
+     * alternately, so that the previous period's values remain available.
      *
      * @param first the index of the event loop's first counter
      */

@@ -18,11 +18,11 @@ public record UpstreamCondition(String application, int waiting, List<OfEndpoint
     /**
      * The current status of an endpoint.
      *
-     * @param member the ID of the member that offers it
-     * @param backend its address, as in the {@code backend} metric label
+     * @param member the ID of the member that announced the endpoint
+     * @param backend the endpoint's address, as in the {@code backend} metric label
      * @param inFlight the number of requests and sessions in flight
-     * @param facts the reasons to avoid it, with their start times; empty if it is fit
-     * @param stopped whether the application has stopped or is about to; suspicion or error responses alone do not
+     * @param facts the reasons to avoid the endpoint, each with its start time; empty if there are none
+     * @param stopped whether the application has stopped or is stopping. Being suspected or returning errors does not
      *     count
      */
     public record OfEndpoint(

@@ -1,4 +1,4 @@
-/** Counters and access records. The proxy writes them; the application module turns them into metrics and logs. */
+/** The counters and access records that the proxy produces. The {@code app} module turns them into metrics and logs. */
 @NullMarked
 package io.scrimplb.proxy.telemetry;
 

@@ -65,8 +65,8 @@ final class CertificateContextFactory {
     /**
      * Creates a context that requests client certificates. May be called from any thread.
      *
-     * <p>Unlike other contexts, it does not use the shared session ticket keys. With those, a client could resume a
-     * session that began in another context, and would never be asked for a certificate.
+     * <p>The context does not use the shared session ticket keys. Otherwise, a client could skip the certificate
+     * request by resuming a session from another context.
      */
     SslContext askingContext(CertificateSpec certificate, List<String> spoken) {
         SslContextBuilder builder =
@@ -103,11 +103,11 @@ final class CertificateContextFactory {
     }
 
     /**
-     * A trust manager that lets any client certificate chain of reasonable size through the handshake. {@link
-     * ClientCertificate} validates the chain later, once a request shows which application's CAs apply.
+     * A trust manager that checks only the size of a client's certificate chain. Each application has its own CAs, so
+     * {@link ClientCertificate} validates the chain later, when a request has been routed.
      *
-     * <p>Contexts that never ask for client certificates use it too. Without an explicit trust manager, each would
-     * spend time and memory loading the JDK's CAs.
+     * <p>Contexts that never request client certificates also use this class, to avoid the cost of loading the JDK's
+     * default CAs.
      */
     static final class DeferredTrust implements X509TrustManager {
         @Override

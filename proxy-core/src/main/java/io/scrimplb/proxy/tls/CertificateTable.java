@@ -6,13 +6,13 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Selects the server certificate to present to a client. Immutable; see {@link ServerCertificate} for the lifetime of
- * its entries.
+ * Selects the server certificate for a client. Immutable, but certificates can be released; see {@link
+ * ServerCertificate}.
  *
- * <p>The table tries the exact name, then a wildcard for its first label (RFC 6125, 6.4.3), and finally the first
- * certificate as the default. Certificates that the client does not support are skipped.
+ * <p>For {@code www.example.com}, the table tries that name, then {@code *.example.com} (RFC 6125, 6.4.3), and then the
+ * default. The default is the first configured certificate. Certificates that the client does not support are skipped.
  *
- * <p>If a name has both an EC and an RSA certificate, EC is preferred because it needs a tenth of the CPU time.
+ * <p>EC certificates are preferred to RSA, because they need a tenth of the CPU time.
  */
 public final class CertificateTable {
     /**
@@ -75,8 +75,8 @@ public final class CertificateTable {
         }
         first = certificates.isEmpty() ? null : certificates.get(0);
         for (ServerCertificate certificate : certificates) {
-            // Use the first certificate as the default, along with any that shares a name with it. For example, a
-            // client without EC support can then get the RSA certificate of the same site.
+            // The first certificate is the default. Also include any certificate that shares a name with it, so that
+            // both EC and RSA clients can be served.
             if (certificate == first || sharesName(certificate, certificates.get(0))) {
                 fallback = fallback.with(certificate);
             }
@@ -140,7 +140,7 @@ public final class CertificateTable {
         return !tokens.isEmpty();
     }
 
-    /** Returns whether clients may use HTTP/2, in which case the TLS contexts offer it. */
+    /** Returns whether HTTP/2 is offered to clients in the TLS handshake. */
     public boolean http2() {
         return http2;
     }

@@ -38,8 +38,8 @@ public final class ClientCertificate {
     private final X509Certificate[] chain;
 
     /**
-     * Cached validation results, so that the chain is not validated again for every request. Each set of trusted CAs
-     * maps to the time (epoch milliseconds) until which it accepts the chain, or to 0 if it rejects it.
+     * Caches the result of validating the chain against each set of trusted CAs. The value is the expiry time in epoch
+     * milliseconds, or 0 if the chain was rejected.
      */
     private final Map<ClientTrust, Long> verdicts = new WeakHashMap<>(2);
 
@@ -68,9 +68,9 @@ public final class ClientCertificate {
     }
 
     /**
-     * Returns whether the certificate applies to a request for {@code host}. One connection can carry requests for
-     * several hosts, but the client chose its certificate for the host that it named in the handshake. If it named
-     * none, the certificate applies to all.
+     * Returns whether the certificate may be used for a request to {@code host}. A connection can carry requests for
+     * several hosts, but the certificate counts only for the server name in the TLS handshake. Without a server name,
+     * it counts for every host.
      */
     public boolean isFor(String host) {
         return serverName == null || serverName.equalsIgnoreCase(host);

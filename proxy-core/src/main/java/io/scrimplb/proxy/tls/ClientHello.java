@@ -5,16 +5,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The parts of a client's first TLS message (RFC 8446, 4.1.2; RFC 5246, 7.4.1.2) that decide how it is served. The engine
- * checks the rest, including the reserved values of RFC 8701 (GREASE). Lists are in the client's order.
+ * The ClientHello fields that the proxy needs (RFC 8446, 4.1.2; RFC 5246, 7.4.1.2). Other fields and GREASE values (RFC
+ * 8701) are left to the TLS engine. Lists keep the client's order.
  *
- * @param serverName the requested host, in lower case and without a trailing dot; null if there is none, or if it is an IP
- *     address (forbidden by RFC 6066, 3) or otherwise not a host name
- * @param protocols application protocols (RFC 7301); empty if none is offered
+ * @param serverName the requested host, in lower case and without a trailing dot. Null if absent or invalid. IP
+ *     addresses are invalid here (RFC 6066, 3)
+ * @param protocols the offered application protocols (RFC 7301); may be empty
  * @param version13 whether TLS 1.3 is offered
- * @param cipherSuites as numbers
- * @param signatureSchemes as numbers; empty if the client sends no list
- * @param groups named groups as numbers; empty if the client sends no list
+ * @param cipherSuites the cipher suite codes
+ * @param signatureSchemes the signature scheme codes; may be empty
+ * @param groups the named group codes; may be empty
  */
 public record ClientHello(
         @Nullable String serverName,

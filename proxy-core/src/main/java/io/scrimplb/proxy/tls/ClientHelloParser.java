@@ -57,8 +57,8 @@ final class ClientHelloParser {
     /**
      * Parses a ClientHello.
      *
-     * @param message an array whose last byte is the last byte of the ClientHello
-     * @param from the index at which the body starts, after the type and length fields
+     * @param message the bytes to parse; no other data may follow the ClientHello
+     * @param from the index of the first byte after the type and length fields
      * @return the parsed message, or null if it is malformed
      */
     static @Nullable ClientHello parse(byte[] message, int from) {

@@ -15,16 +15,15 @@ import java.util.Set;
 import javax.security.auth.x500.X500Principal;
 
 /**
- * The CAs whose client certificates an application accepts. Thread-safe.
+ * Validates client certificates against an application's trusted CAs. Thread-safe.
  *
- * <p>Validation runs on the event loop, so it must be cheap. This class therefore finds the path from the client's
- * certificate to a CA itself, and uses the JDK only to validate that path (RFC 5280, 6). This takes only a few
- * signature checks, all with keys that are already trusted.
+ * <p>Validation runs on the event loop, so it must be cheap. This class builds the certification path with only a few
+ * signature checks, and never uses an untrusted key. The JDK then validates the path (RFC 5280, 6).
  */
 public final class ClientTrust {
     /**
-     * Maximum number of trusted CA certificates with the same subject name. Duplicates occur while a CA changes its
-     * key. They are limited because each may add a signature check for every client.
+     * Maximum number of trusted CA certificates with the same subject name. A CA has several certificates while it
+     * changes its key. Each extra certificate may cost one more signature check per client.
      */
     private static final int MAX_OF_ONE_NAME = 3;
 
@@ -63,9 +62,8 @@ public final class ClientTrust {
     }
 
     /**
-     * Returns whether a certificate is a CA. X.509 version 1 certificates have no CA flag, so they count as CAs only if
-     * they are self-issued. Without this check, the JDK would let any trusted version 1 certificate sign other
-     * certificates, even if it belongs to an ordinary client.
+     * Returns whether a certificate is a CA certificate. X.509 version 1 has no CA flag, so for that version we require
+     * a self-issued certificate. (The JDK would accept any trusted version 1 certificate as a CA.)
      */
     private static boolean isAuthority(X509Certificate one) {
         return one.getBasicConstraints() >= 0
@@ -80,9 +78,10 @@ public final class ClientTrust {
     }
 
     /**
-     * Returns the time, in epoch milliseconds, until which a chain is accepted, or 0 if it is rejected.
+     * Validates a client's certificate chain.
      *
-     * @param chain the client's own certificate, followed by the others in any order
+     * @param chain the client's certificate, followed by any intermediates in any order
+     * @return the chain's expiry time in epoch milliseconds, or 0 if the chain is invalid
      */
     long acceptsUntil(X509Certificate[] chain) {
         try {
@@ -102,11 +101,10 @@ public final class ClientTrust {
     }
 
     /**
-     * Builds the path from a client's certificate to a trusted CA, and returns that CA. Issuers are first matched by
-     * name. The signatures are then verified starting at the CA, so that no time is spent on a key that is not yet
-     * trusted.
+     * Builds the certification path from a client's certificate to a trusted CA, and returns the CA. Signatures are
+     * verified from the CA downward, so an attacker cannot waste CPU time with an untrusted key.
      *
-     * @param path initially holds the client's certificate; the intermediate certificates are appended to it
+     * @param path a list containing the client's certificate. This method appends the intermediates
      * @param chain the certificates that the client sent
      */
     private X509Certificate complete(List<X509Certificate> path, X509Certificate[] chain) throws CertificateException {

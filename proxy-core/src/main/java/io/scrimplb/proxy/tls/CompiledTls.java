@@ -49,9 +49,9 @@ public final class CompiledTls {
     }
 
     /**
-     * The compiled form of a spec without TLS.
+     * Returns the initial state, which has no certificates.
      *
-     * @param tlsContexts creates the contexts for this and all following specs
+     * @param tlsContexts creates the TLS contexts when certificates are added later
      */
     public static CompiledTls none(TlsContextFactory tlsContexts) {
         return new CompiledTls(tlsContexts, TlsSpec.NONE, Map.of(), Map.of(), CertificateTable.EMPTY, List.of());
@@ -170,7 +170,8 @@ public final class CompiledTls {
         List<ServerCertificate> staying = next.all();
         List<ServerCertificate> gone = new ArrayList<>();
         for (ServerCertificate one : all()) {
-            // This compares by identity, so the old instance of a recompiled certificate also counts as removed.
+            // contains() compares by identity. If a certificate was recompiled, its old instance is reported as
+            // removed.
             if (!staying.contains(one)) {
                 gone.add(one);
             }

@@ -12,17 +12,17 @@ import javax.net.ssl.SSLException;
 import javax.net.ssl.TrustManager;
 
 /**
- * The immutable TLS contexts shared by all upstreams that trust the same CAs, so that the CAs are loaded only once.
- * Their native memory is freed on garbage collection.
+ * The TLS contexts for one set of trusted CAs. Upstreams share these immutable contexts to avoid loading the same CAs
+ * repeatedly. The garbage collector frees the native memory.
  *
- * @param trust the trusted CAs, without a server name
+ * @param trust the TLS settings, with the server name removed
  * @param any the context that offers HTTP/2 and HTTP/1.1
  * @param http1 the context that offers only HTTP/1.1
  */
 public record EndpointTlsContexts(EndpointTlsSpec trust, SslContext any, SslContext http1) {
     /**
-     * Session cache size for all endpoints that use these contexts, each of which needs a few entries. At about 2 KiB
-     * per session, the cache takes at most 10 MiB.
+     * Maximum number of cached TLS sessions. Each endpoint needs a few sessions. At about 2 KiB per session, the cache
+     * takes at most 10 MiB.
      */
     private static final int MAX_SESSIONS = 5000;
 

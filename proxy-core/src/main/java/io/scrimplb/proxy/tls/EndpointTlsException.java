@@ -26,8 +26,8 @@ public final class EndpointTlsException extends IOException {
     }
 
     /**
-     * Wraps a handshake failure. If a rejected certificate caused it, the message of that rejection is used, because it
-     * is more helpful than the TLS engine's.
+     * Wraps a handshake failure. For a rejected certificate, the message gives the reason for the rejection instead of
+     * the TLS engine's generic error.
      */
     static EndpointTlsException of(Throwable failure) {
         Throwable at = failure;

@@ -10,10 +10,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * The type of a certificate's key, used to decide whether a client supports the certificate.
  *
- * <p>A TLS 1.3 client must offer a signature scheme for the key (RFC 8446, 4.2.3). A TLS 1.2 client must also offer a
- * cipher suite for the key type and, for an EC key, support its curve (RFC 8422, 5.1.1 and 5.3).
+ * <p>Every client needs a matching signature scheme (RFC 8446, 4.2.3). In TLS 1.2, the cipher suite and any elliptic
+ * curve must match too (RFC 8422, 5.1.1 and 5.3).
  *
- * @param curve true for an elliptic curve (EC) key, false for RSA
+ * @param curve true for an elliptic curve key, false for RSA
  * @param schemes the TLS 1.3 signature schemes that work with this key
  * @param group the curve's ID in the "supported groups" extension; 0 for RSA
  */

@@ -11,11 +11,11 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The TLS contexts of a QUIC port, which use the same certificates as TCP. Contexts are created on first use and freed
- * on garbage collection. Early data is disabled because it can be replayed (RFC 8470). Thread-safe.
+ * The TLS contexts of a QUIC port, one per certificate. QUIC uses the same certificates as TCP. Contexts are created on
+ * first use and freed on garbage collection. Early data is disabled because it can be replayed (RFC 8470). Thread-safe.
  *
- * <p>All contexts must have the same settings. A handshake starts in the default certificate's context, and keeps using
- * it for key exchange and session tickets even after the server name has selected another.
+ * <p>The server name selects a context, but key exchange and session tickets always use the default context. All
+ * contexts must therefore have the same settings.
  */
 public final class QuicContexts {
     /** The application protocol of HTTP/3 (RFC 9114, 3.1). */
@@ -38,8 +38,8 @@ public final class QuicContexts {
     }
 
     /**
-     * Returns the default certificate's context, in which every handshake starts before the server name is known.
-     * Returns null if there is no certificate.
+     * Returns the TLS context of the default certificate, or null if there is no certificate. Every handshake uses this
+     * context until the server name is known.
      */
     public @Nullable QuicSslContext first() {
         return context("");

@@ -24,7 +24,7 @@ public final class ServerCertificate {
     private final Supplier<SslContext> askingFactory;
     private final AtomicReference<@Nullable SslContext> asking = new AtomicReference<>();
 
-    /** @param askingFactory creates the context that asks for a client certificate, when it is first needed */
+    /** @param askingFactory lazily creates the TLS context for handshakes that request a client certificate */
     ServerCertificate(
             CertificateSpec spec,
             Set<String> names,
@@ -73,7 +73,7 @@ public final class ServerCertificate {
         return kind.curve();
     }
 
-    /** Whether the client supports the key type and has a cipher suite for it. */
+    /** Returns whether the client supports this certificate's key type and offers a matching cipher suite. */
     boolean suits(ClientHello hello) {
         return kind.suits(hello);
     }

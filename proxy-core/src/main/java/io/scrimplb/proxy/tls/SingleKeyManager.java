@@ -14,9 +14,8 @@ import javax.net.ssl.X509ExtendedKeyManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A key manager that always presents the same certificate. No choice is needed here, because the proxy selects the
- * certificate before it creates the TLS engine. The JDK's key manager would need a key store, whose password-based
- * encryption takes longer than a handshake.
+ * A key manager for a single certificate, which the proxy has already selected. The JDK's key manager is not used
+ * because it needs a key store. Building a key store takes longer than a TLS handshake.
  */
 final class SingleKeyManager extends X509ExtendedKeyManager {
     private static final String ALIAS = "certificate";

@@ -8,10 +8,10 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * The keys that encrypt session tickets, with which clients resume TLS sessions. All certificates and event loops use
- * the same keys, so a client can resume on another loop, or after a certificate has been replaced. The keys exist only
- * in memory and are rotated regularly, so that a stolen key cannot decrypt older sessions. Callers must hold the lock
- * of ProxyServer.
+ * The keys that encrypt TLS session tickets. Callers must hold the {@code ProxyServer} lock.
+ *
+ * <p>All certificates and event loops share the keys, so a session can be resumed anywhere in the proxy. The keys are
+ * never written to disk. Regular rotation limits the damage from a stolen key.
  */
 final class TicketKeys {
     /**

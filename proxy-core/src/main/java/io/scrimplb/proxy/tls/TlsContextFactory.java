@@ -12,8 +12,8 @@ import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates the TLS contexts for connections from clients and to endpoints. It holds what the contexts share: the session
- * ticket keys, and the TLS library, which is loaded on first use. Callers must hold the proxy's lock.
+ * Creates TLS contexts for client and endpoint connections. Also holds the session ticket keys, and loads the TLS
+ * library on first use. Callers must hold the proxy's lock.
  */
 public final class TlsContextFactory {
     private static final List<String> HTTP_1 = List.of(ApplicationProtocolNames.HTTP_1_1);
@@ -48,7 +48,7 @@ public final class TlsContextFactory {
     /**
      * Creates the TLS settings of an upstream.
      *
-     * @param shared a cache of contexts by trusted CAs, to which new contexts are added
+     * @param shared a cache that lets upstreams with the same trusted CAs share TLS contexts; updated by this method
      */
     public EndpointTls forEndpoints(EndpointTlsSpec spec, Map<EndpointTlsSpec, EndpointTlsContexts> shared)
             throws SSLException, GeneralSecurityException {
@@ -98,9 +98,9 @@ public final class TlsContextFactory {
     }
 
     /**
-     * Releases removed certificates once no event loop can still be using them. A loop never keeps a certificate beyond
-     * the task in which it looked it up. It is therefore enough to queue a task on every loop, and release the
-     * certificates when the last one runs.
+     * Releases removed certificates once no event loop can still be using them. Event loops do not keep certificates
+     * from one task to the next. This method therefore queues a task on every loop, and releases the certificates after
+     * all these tasks have run.
      */
     public static void releaseLater(List<ServerCertificate> removed, EventLoops loops) {
         if (removed.isEmpty()) {

@@ -39,8 +39,8 @@ final class TlsParameters {
     static final List<Integer> RSA_SUITES = List.of(0xc02f, 0xc030, 0xcca8);
 
     /**
-     * The key exchange groups, of which the first is post-quantum (draft-ietf-tls-ecdhe-mlkem). The JDK's engine uses
-     * its own list.
+     * The key exchange groups for OpenSSL. The first group is post-quantum (draft-ietf-tls-ecdhe-mlkem). The JDK's TLS
+     * engine does not use this list.
      */
     static final String[] GROUPS = {"X25519MLKEM768", "x25519", "secp256r1", "secp384r1"};
 

@@ -7,12 +7,11 @@ import io.scrimplb.proxy.transport.HeldInput;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Passes only complete TLS records to Netty's TLS handler, to save memory. Given an incomplete record, that handler
- * would retain the whole 64 KiB read buffer for each slow client. This decoder copies an incomplete record into a
- * buffer of just the right size instead.
+ * Passes only complete TLS records to Netty's TLS handler, to save memory. Netty would retain a whole 64 KiB read
+ * buffer for each incomplete record. This decoder copies the record into a buffer of just the right size instead.
  *
- * <p>The decoder also closes connections that renegotiate in TLS 1.2. No client needs renegotiation, and it could be
- * abused because it costs the server more than the client.
+ * <p>The decoder also closes connections that renegotiate in TLS 1.2. Renegotiation is never needed, and gives a client
+ * a cheap way to overload the server.
  */
 public final class TlsRecordDecoder extends ChannelInboundHandlerAdapter implements HeldInput {
     private static final int HEADER_BYTES = 5;

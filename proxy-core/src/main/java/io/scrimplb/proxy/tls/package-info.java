@@ -1,6 +1,5 @@
 /**
- * TLS: reads a ClientHello, chooses the certificate for it, and creates the TLS contexts for connections of clients and to
- * endpoints.
+ * TLS support: ClientHello parsing, certificate selection, and the TLS contexts for client and endpoint connections.
  */
 @NullMarked
 package io.scrimplb.proxy.tls;

@@ -22,14 +22,14 @@ final class Acceptor extends ChannelInboundHandlerAdapter {
     private static final Logger log = LoggerFactory.getLogger(Acceptor.class);
 
     /**
-     * While a listening socket is being closed, its backlog counts as empty once no connection has arrived for this
-     * long.
+     * A listening socket is closed only after its backlog is empty. The backlog counts as empty once no connection has
+     * arrived within this interval.
      */
     private static final long QUIET_MILLIS = 1;
 
     /**
-     * Maximum number of times that a listening socket is polled to empty its backlog before closing. Without a limit, a
-     * steady stream of new connections would keep it open forever.
+     * Maximum number of attempts to empty the backlog before closing the socket. Without a limit, a steady stream of
+     * new connections would keep the socket open forever.
      */
     private static final int MOST_LOOKS = 100;
 
@@ -37,10 +37,10 @@ final class Acceptor extends ChannelInboundHandlerAdapter {
     private static final long FAILURE_PAUSE_MILLIS = 1_000;
 
     /**
-     * If more than this time passes between two reads of the listening socket, the event loop counts as slow. It then
-     * accepts up to {@link #BATCH} connections per read, so that new clients do not pile up.
+     * The event loop counts as busy if it takes longer than this to return to the listening socket.
      *
-     * <p>Otherwise it accepts one connection per read, because a second accept call would usually find nothing.
+     * <p>A busy loop accepts connections in batches, so that new clients do not pile up. Other loops accept one
+     * connection at a time, which saves a system call.
      */
     private static final long SHORT_TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
@@ -62,9 +62,9 @@ final class Acceptor extends ChannelInboundHandlerAdapter {
     /**
      * Creates the acceptor for one listening socket.
      *
-     * @param slackDivisor controls how much busier than another loop this loop may be before it passes connections on.
-     *     For example, 8 tolerates an eighth more connections, plus one. 0 tolerates no difference
-     * @param connections creates a connection's first handler, given the loop that will serve the connection
+     * @param slackDivisor how unevenly connections may be spread over the event loops. For example, 8 lets this loop
+     *     have about 1/8 more connections than another loop. Use 0 for an even spread
+     * @param connections creates the first handler of a new connection; its argument is the connection's loop
      */
     Acceptor(Loop own, List<Loop> loops, int slackDivisor, Function<Loop, ChannelHandler> connections) {
         this.own = own;

@@ -12,8 +12,8 @@ public interface BoundPort {
     List<Integer> descriptors();
 
     /**
-     * Sets whether another process also has these sockets open, as during a handover. If so, that process serves any
-     * clients that this one does not accept.
+     * Sets whether another process also has these sockets open, as during a handover. The other process then serves any
+     * clients that this process does not accept.
      */
     void share(boolean with);
 

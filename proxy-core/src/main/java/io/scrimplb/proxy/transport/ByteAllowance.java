@@ -6,10 +6,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Limits the total bytes in a set of queues.
  *
- * <p>A queue may grow only while it holds no more than the unused part of the limit ("dynamic threshold", Choudhury and
- * Hahne 1998). A single stalled queue therefore stops at about half of the limit, and leaves room for the others.
+ * <p>A queue may grow only while its size does not exceed the unused part of the limit. One stalled queue can then take
+ * only about half of the limit ("dynamic threshold", Choudhury and Hahne 1998).
  *
- * <p>Thread-safe, although concurrent threads may each exceed the limit by one reservation.
+ * <p>Thread-safe, but racing threads may overshoot the limit by one reservation each.
  */
 public final class ByteAllowance {
     private final AtomicLong used = new AtomicLong();
@@ -39,8 +39,9 @@ public final class ByteAllowance {
     public boolean take(int bytes) {
         long left = limitBytes - root.used.get() - bytes;
         ByteAllowance group = parent;
-        // Refuse if this queue or its group already holds more bytes than would remain free. The group check is more
-        // lenient for an empty queue, so that busy queues in the same group cannot starve it.
+        // To leave room for other queues, refuse if this queue or its group already uses more than would remain free.
+        // An empty queue gets a discount: only 3/4 of its group's usage is counted. The discount keeps busy queues from
+        // starving the rest of their group.
         long ofGroup = group == null || group == root ? 0 : group.used.get();
         if (used.get() > left || (used.get() == 0 ? ofGroup / 4 * 3 : ofGroup) > left) {
             return false;

@@ -48,12 +48,12 @@ public final class ByteRelay implements Sweepable {
         /** Called exactly once, when both channels are closed or will close after flushing. */
         void ended(Ending ending);
 
-        /** Called on every sweep while the relay is open. */
+        /** Called periodically while the relay is open. */
         default void lasts(long nowNanos) {}
 
         /**
-         * Returns whether a trusted proxy opened this session on behalf of a client whose address matches {@code
-         * clients}.
+         * Tests the client address that a trusted proxy reported for this session. Returns false if there is no such
+         * address.
          */
         default boolean isForwardedFor(Predicate<InetAddress> clients) {
             return false;
@@ -149,16 +149,15 @@ public final class ByteRelay implements Sweepable {
     public void start(ByteBuf fromClient, ByteBuf fromEndpoint) {
         watch.restart(System.nanoTime());
         if (events == Events.UNCOUNTED) {
-            // Exempt this connection from the per-client memory limit. It comes from a load balancer, which already
-            // applies that limit to the real clients.
+            // The client is a load balancer, so exempt it from the per-client memory limit. The load balancer already
+            // limits the real clients.
             ClientAddresses.markShared(client);
         }
         loop.addToSweep(this);
         client.pipeline().addLast(clientSide);
         endpoint.pipeline().addLast(endpointSide);
         if (!client.isActive() || !endpoint.isActive()) {
-            // End the relay if a channel closed before the handlers above were added, because they missed the close
-            // event.
+            // A channel is already closed, so the new handlers will never see its close event. End the relay here.
             fromClient.release();
             fromEndpoint.release();
             end(Ending.CLOSED);
@@ -182,7 +181,9 @@ public final class ByteRelay implements Sweepable {
         endpointSide.resume();
     }
 
-    /** Returns whether a channel has no outbound handler, such as TLS, that could modify written bytes. */
+    /**
+     * Returns whether written bytes reach the socket unchanged. Any outbound handler, such as TLS, makes this false.
+     */
     private static boolean passesBytesAsTheyAre(Channel channel) {
         for (Map.Entry<String, ChannelHandler> handler : channel.pipeline()) {
             if (handler.getValue() instanceof ChannelOutboundHandler) {
@@ -197,7 +198,7 @@ public final class ByteRelay implements Sweepable {
             channel.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, true);
             channel.config().setOption(ChannelOption.SO_KEEPALIVE, true);
         } catch (ChannelException e) {
-            // Carry on. This fails when the socket is closing, and the close event will end the relay.
+            // The socket is already closing. Ignore the error, because the close event will end the relay.
             log.debug("could not set the options of a socket: {}", e.getMessage());
         }
     }
@@ -212,8 +213,8 @@ public final class ByteRelay implements Sweepable {
             events.lasts(nowNanos);
             clientSide.sweep();
             endpointSide.sweep();
-            // Use a shorter idle timeout once one side has half-closed. The kernel does not report a reset after the
-            // end of input, so that side may be gone without our noticing.
+            // After a peer has half-closed, the kernel no longer reports its resets. The peer could vanish unnoticed,
+            // so use a shorter idle timeout.
             long allowed = openInputs < 2 ? Math.min(idleNanos, HALF_CLOSED_NANOS) : idleNanos;
             if (watch.still(0, nowNanos) > allowed) {
                 end(Ending.IDLE);
@@ -335,7 +336,7 @@ public final class ByteRelay implements Sweepable {
         partner(side).resume();
     }
 
-    /** Ends the relay with an error because {@code side} could not write to the opposite channel. */
+    /** Aborts the relay after data from one side could not be written to the other. */
     void peerFailed(RelaySide side) {
         partner(side).fail();
     }

@@ -8,14 +8,12 @@ import java.net.InetSocketAddress;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The addresses of a client connection, taken from its PROXY header if present and otherwise from the socket.
+ * The addresses of a client connection. They come from the PROXY header if there is one, and otherwise from the socket.
  *
- * <p>If a proxy does not identify its client, the connection is anonymous and the proxy's own address is used. Its
- * request headers are not trusted, because the unknown client may have written them.
- *
- * @param client the client's address, or null if the connection was reset before the address could be read
- * @param local the address that the client connected to, which may likewise be null
- * @param anonymous whether the connection comes from a proxy that did not identify its client
+ * @param client the client's address, or null if the connection was reset too early
+ * @param local the address that the client connected to; may also be null
+ * @param anonymous true if a proxy opened the connection without identifying its client. The client address is then the
+ *     proxy's address, but the request headers must not be trusted
  */
 public record ClientAddresses(
         @Nullable InetSocketAddress client, @Nullable InetSocketAddress local, boolean anonymous) {
@@ -26,8 +24,8 @@ public record ClientAddresses(
     private static final int IPV6_NETWORK_BYTES = 8;
 
     /**
-     * The subnet bits of an IPv6 /64 prefix. A site that owns a /48 can choose them freely (RFC 6177), so they are
-     * masked out to treat the site as one client.
+     * The last 16 bits of an IPv6 /64 prefix. Masking them out leaves the /48 prefix, so that a whole site counts as
+     * one client (RFC 6177).
      */
     private static final long SUBNET_BITS = 0xffff;
 
@@ -82,8 +80,8 @@ public record ClientAddresses(
     }
 
     /**
-     * Returns the key that identifies a channel's client when memory and CPU time are divided among clients. The key is
-     * the IPv4 address or the IPv6 /48 prefix. The threading rules of {@link #of} apply.
+     * Returns the key for per-client memory and CPU limits: the client's IPv4 address or IPv6 /48 prefix. See {@link
+     * #of} for the threading rules.
      */
     public static long clientKey(@Nullable Channel channel) {
         InetSocketAddress client = channel == null ? null : of(channel).client();
@@ -93,10 +91,7 @@ public record ClientAddresses(
         return clientKey(client.getAddress());
     }
 
-    /**
-     * Returns the key that identifies a client when memory and CPU time are divided among clients. The key is the IPv4
-     * address or the IPv6 /48 prefix.
-     */
+    /** Returns the key for per-client memory and CPU limits: the IPv4 address or the IPv6 /48 prefix. */
     public static long clientKey(InetAddress client) {
         long network = network(client);
         return client instanceof Inet6Address ? network & ~SUBNET_BITS : network;
@@ -116,17 +111,17 @@ public record ClientAddresses(
     }
 
     /**
-     * Returns whether the channel is {@linkplain #markShared marked as carrying many clients}. The mark is cleared if a
-     * PROXY header names a single client.
+     * Returns whether the channel carries many clients' traffic; see {@link #markShared}. This becomes false if a PROXY
+     * header identifies a single client.
      */
     public static boolean isShared(Channel channel) {
         return channel.hasAttr(SHARED) && channel.attr(SHARED).get();
     }
 
     /**
-     * Returns whether the channel's address may stand for many clients. That is the case if the channel is {@linkplain
-     * #isShared known to carry many clients}, or comes from this host or a private network. A local address can hide
-     * many clients behind Docker's userland proxy, or behind a tunnel that is not configured as a trusted proxy.
+     * Returns whether many clients might share this channel's address. This is true for channels {@linkplain #isShared
+     * marked as shared}. It is also true for local and private addresses, which may belong to Docker's userland proxy
+     * or a tunnel.
      */
     public static boolean mayBeShared(Channel channel) {
         return isShared(channel) || of(channel).isNearby();

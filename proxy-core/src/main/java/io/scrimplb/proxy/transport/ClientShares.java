@@ -10,12 +10,12 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Limits the kernel memory that each {@linkplain ClientAddresses#clientKey client} can tie up in stalled transfers, for
- * all protocols. There is a normal limit, {@link MemoryBudget#CLIENT_SHARE_BYTES}, and a hard limit, {@link
- * MemoryBudget#CLIENT_CEILING_BYTES}.
+ * Limits how much kernel memory one client's stalled transfers may use. Applies to all protocols. The normal limit is
+ * {@link MemoryBudget#CLIENT_SHARE_BYTES}, and the hard limit is {@link MemoryBudget#CLIENT_CEILING_BYTES}. Clients are
+ * identified by {@link ClientAddresses#clientKey}.
  *
- * <p>Each event loop has one instance, which runs on that loop. A client's connections are spread over all loops, so
- * each instance publishes its per-client totals for the other loops to read.
+ * <p>Each event loop runs its own instance. A client may have connections on several loops, so the instances share
+ * their per-client totals.
  */
 public final class ClientShares {
     /** The byte counts measured by {@link KernelBacklog}, for one connection or summed over several. */
@@ -41,8 +41,8 @@ public final class ClientShares {
         }
 
         /**
-         * Returns the number of buffered bytes that are known to be stalled. When a client uses too much memory, its
-         * connection with the highest value is closed first. A connection with a value of 0 is spared.
+         * Returns the number of buffered bytes that are known to be stalled. When a client uses too much memory, the
+         * connection with the most stalled bytes is closed first. Connections without stalled bytes stay open.
          */
         long blockedBytes(boolean overCeiling) {
             return overCeiling ? ceilingBytes : shareBytes;
@@ -57,7 +57,7 @@ public final class ClientShares {
      */
     private volatile Map<Long, Usage> published = Map.of();
 
-    /** For each client, how many response bytes it has left unread by disconnecting since the last sweep. */
+    /** The number of response bytes that each client left unread when it disconnected. Reset at every sweep. */
     private final Map<Long, Long> abandoned = new HashMap<>();
 
     private final LongObjectMap<RequestPacer> pacers = new LongObjectHashMap<>();
@@ -81,14 +81,14 @@ public final class ClientShares {
         return pacer;
     }
 
-    /** Returns whether nothing is left to expire, so that this object needs no further periodic checks. */
+    /** Returns whether periodic sweeps can stop, because no client is being paced or refused. */
     boolean isAtRest() {
         return pacers.isEmpty() && loop.memory().budget().refused().isEmpty();
     }
 
     /**
-     * Records that a client has disconnected and left {@code bytes} of a response unread. If these amounts add up to
-     * more than its hard memory limit between two sweeps, the client's new requests are refused for a while.
+     * Records that a client has disconnected and left part of a response unread. The unread bytes are summed until the
+     * next periodic sweep. If the sum exceeds the per-client hard memory limit, the client is refused for a while.
      */
     void abandon(long client, long bytes) {
         if (abandoned.size() < PenalizedClients.MAX_CLIENTS
@@ -98,8 +98,8 @@ public final class ClientShares {
     }
 
     /**
-     * Measures the kernel memory of this loop's connections. If a client is over its limit, closes the connections on
-     * which it has the most stalled data.
+     * Measures the kernel memory of this loop's connections, and enforces the per-client limit by closing connections.
+     * A client's connections with the most stalled data are closed first.
      */
     void enforce(long nowNanos) {
         MemoryBudget budget = loop.memory().budget();
@@ -112,13 +112,12 @@ public final class ClientShares {
             if (all.ceilingBytes() > MemoryBudget.CLIENT_CEILING_BYTES) {
                 budget.refused().add(client, nowNanos);
             }
-            // Check whether any event loop has recently found this client over its hard limit. The current total could
-            // hide that, because another loop may already have closed some of the client's connections.
+            // Check whether the client exceeded its hard limit recently. Its current usage could be misleadingly low,
+            // because another event loop may just have closed some of its connections.
             boolean overCeiling = budget.refused().contains(client);
             claims.sort(Comparator.comparingLong(claim -> claim.usage().blockedBytes(overCeiling)));
             long bytes = here.countedBytes(overCeiling);
-            // Divide the client's limit among the event loops in proportion to their usage, so that every loop frees
-            // the same fraction.
+            // Split the client's memory limit among the event loops, in proportion to the client's usage on each loop.
             double allowed =
                     (double) MemoryBudget.CLIENT_SHARE_BYTES * bytes / Math.max(1, all.countedBytes(overCeiling));
             while (bytes > allowed && claims.get(claims.size() - 1).usage().blockedBytes(overCeiling) > 0) {

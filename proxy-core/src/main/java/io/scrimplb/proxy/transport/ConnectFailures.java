@@ -35,7 +35,7 @@ public final class ConnectFailures {
         return String.valueOf(cause.getMessage()).contains("Cannot assign requested address");
     }
 
-    /** Returns a description of a local problem and how to fix it, or null if the failure has no known local cause. */
+    /** If the failure has a known cause on this machine, describes the cause and the fix. Otherwise returns null. */
     static @Nullable String remedy(Throwable cause) {
         if (cause instanceof AdminAddressException) {
             return "it is an admin address; correct the application's port, or change admin-address";

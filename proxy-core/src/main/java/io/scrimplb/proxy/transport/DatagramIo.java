@@ -28,8 +28,8 @@ public final class DatagramIo {
     public static final int MAX_BYTES = 65_536;
 
     /**
-     * Number of datagrams that epoll reads per system call. A partial batch shows that the socket is empty, which saves
-     * another call.
+     * Number of datagrams read per system call with epoll. If fewer arrive, the socket is known to be empty without a
+     * further call.
      */
     private static final int BATCH = 4;
 
@@ -87,8 +87,8 @@ public final class DatagramIo {
     }
 
     /**
-     * Sends an empty datagram from a temporary socket bound to the same address, because the JDK will not send one on a
-     * connected socket. Replies still go to the connected socket.
+     * Sends an empty datagram. The JDK cannot do this on a connected socket, so this method uses a temporary socket
+     * with the same local address. Replies still reach the connected socket.
      */
     private static void sendEmpty(java.nio.channels.DatagramChannel connected) throws IOException {
         connected.setOption(StandardSocketOptions.SO_REUSEADDR, true);

@@ -51,8 +51,8 @@ public final class DatagramLink extends ChannelInboundHandlerAdapter {
     }
 
     /**
-     * An event that tells the link from which address a tunnelled backend sends the flow's datagrams. It is fired only
-     * if the backend's socket is on this host.
+     * An event that reports the local address of the UDP socket that a tunnelled backend opened for this link. Fired
+     * only if the backend is on this host.
      */
     public record Source(InetSocketAddress address) {}
 
@@ -83,8 +83,8 @@ public final class DatagramLink extends ChannelInboundHandlerAdapter {
     void opened() {
         if (channel instanceof DatagramChannel socket && !ended) {
             if (socket.localAddress().equals(socket.remoteAddress())) {
-                // Treat a socket that is connected to itself as a closed endpoint port. The kernel can pick the
-                // endpoint's port as our source port only if nothing is listening on it.
+                // The socket is connected to itself. This can only happen if nothing is listening on the endpoint's
+                // port, so that the kernel could assign that port to us.
                 fail(new ConnectException(CLOSED));
                 return;
             }

@@ -7,7 +7,7 @@ import java.util.List;
  * the event loops, and may block.
  */
 public interface DatagramService {
-    /** The event loops that serve the port. Each local address gets a socket on each of them. */
+    /** Returns the event loops that serve the port. Every loop gets one socket per local address. */
     List<Loop> loops();
 
     /**
@@ -17,19 +17,19 @@ public interface DatagramService {
     void attach(DatagramSockets.Socket socket);
 
     /**
-     * Exports the port's state after this process has stopped reading and before another process starts. May be called
-     * again if that process fails.
+     * Exports the port's state for a handover to a new process. Called while neither process is reading from the port.
+     * May be called again after a failed handover.
      *
-     * @return the state needed to resume; its descriptors are still owned by this process
+     * @return the state that the new process needs. This process still owns the file descriptors in the state
      */
     DatagramState handOver();
 
     /**
-     * Imports the port's state from the previous process, before this process starts reading. This service takes
-     * ownership of the file descriptors in the state.
+     * Imports the port's state from the previous process, and takes ownership of its file descriptors. Called before
+     * reading starts.
      *
-     * @param before the result of the previous process's {@link #handOver}. It is {@link DatagramState#NONE} if that
-     *     process has died, or if this process is resuming after a failed handover
+     * @param before the result of {@link #handOver} in the previous process. Equals {@link DatagramState#NONE} if the
+     *     previous process died or our own handover failed
      */
     void takeOver(DatagramState before);
 

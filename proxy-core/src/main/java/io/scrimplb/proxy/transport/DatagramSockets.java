@@ -33,15 +33,15 @@ import org.slf4j.LoggerFactory;
 /**
  * The sockets of one UDP port. The threading rules of {@link BoundPort} apply unless a method says otherwise.
  *
- * <p>Each local address gets its own sockets, one per loop of the {@link DatagramService}. A wildcard socket alone
- * would not work: a reply must come from the address that the client sent to, and Netty cannot set the source address
- * on such a socket.
+ * <p>A reply must use the request's destination address as its source address, but Netty cannot set the source address
+ * on a wildcard socket. Each local address therefore gets its own sockets, one per event loop of the {@link
+ * DatagramService}.
  *
- * <p>An extra wildcard socket detects new local addresses, such as a virtual IP. When a datagram arrives for one, that
- * address gets its own sockets too.
+ * <p>An extra wildcard socket catches datagrams for new local addresses, such as a virtual IP. The new address then
+ * gets its own sockets too.
  *
- * <p>The sockets share the port through SO_REUSEPORT. As in {@link ListeningSockets}, the first socket is bound without
- * that option, so that binding fails if another program has the port.
+ * <p>The sockets share the port through SO_REUSEPORT. The first socket is bound without that option, so that binding
+ * fails if another program is using the port.
  */
 public final class DatagramSockets implements BoundPort {
     /**
@@ -51,9 +51,8 @@ public final class DatagramSockets implements BoundPort {
     static final int MAX_ADDRESSES = 64;
 
     /**
-     * Maximum number of loopback addresses that get their own sockets. Sockets are opened for each address that
-     * receives a datagram, so a local user could otherwise exhaust {@code MAX_ADDRESSES} by sending to 127.0.0.2,
-     * 127.0.0.3 and so on.
+     * Maximum number of loopback addresses that get their own sockets. Without this limit, a local user could use up
+     * all of {@code MAX_ADDRESSES} by sending datagrams to 127.0.0.2, 127.0.0.3 and so on.
      */
     static final int MAX_LOOPBACK_ADDRESSES = 16;
 
@@ -112,10 +111,10 @@ public final class DatagramSockets implements BoundPort {
     }
 
     /**
-     * Adopts another process's sockets. That process keeps reading them until the {@linkplain #handOver handover}. The
-     * socket API must be epoll.
+     * Adopts the sockets of the previous process, which keeps reading from them until the {@linkplain #handOver
+     * handover}. Requires epoll.
      *
-     * @param descriptors one or more file descriptors. This method takes ownership of them, even if it fails
+     * @param descriptors one or more file descriptors. Ownership passes to this method even on failure
      */
     public static DatagramSockets inherit(InetSocketAddress address, List<Integer> descriptors, DatagramService service)
             throws IOException {
@@ -167,8 +166,8 @@ public final class DatagramSockets implements BoundPort {
     }
 
     /**
-     * Opens the sockets that a local address still lacks, without blocking. If the caller is on the first event loop,
-     * that loop's socket is opened before this method returns.
+     * Opens any missing sockets for a local address, without blocking. Each event loop opens its own socket. If the
+     * caller runs on loop 0, that loop's socket is opened synchronously.
      */
     private List<ChannelFuture> bindAddress(InetAddress local) {
         List<ChannelFuture> binding = new ArrayList<>();
@@ -364,8 +363,8 @@ public final class DatagramSockets implements BoundPort {
         @Override
         public void handlerAdded(ChannelHandlerContext ctx) {
             if (ctx.channel().config() instanceof EpollDatagramChannelConfig epoll) {
-                // Make Netty report each datagram's destination address. This works only for IPv4, and only with
-                // batched reads turned off, which a payload size of 0 does.
+                // Make Netty report each datagram's destination address (IPv4 only). Batched reads must be off for this
+                // to work, so disable them by setting the payload size to 0.
                 epoll.setIpRecvOrigDestAddr(true).setMaxDatagramPayloadSize(0);
             }
         }

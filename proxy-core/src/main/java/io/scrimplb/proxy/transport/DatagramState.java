@@ -3,11 +3,10 @@ package io.scrimplb.proxy.transport;
 import java.util.List;
 
 /**
- * The state that a port's {@link DatagramService} hands over to its replacement process.
+ * The state of a {@link DatagramService}, as passed to the new process during a handover.
  *
- * @param description the state in a service-specific format; readers must tolerate the formats of other versions and
- *     services
- * @param descriptors the open sockets that the description refers to; the receiver gets duplicates and must close them
+ * @param description the state in a service-specific format. The receiver must tolerate unknown formats
+ * @param descriptors the service's open sockets. The receiver gets duplicates and must close them
  */
 public record DatagramState(String description, List<Integer> descriptors) {
     /** An empty state. */

@@ -61,9 +61,8 @@ public final class Dialer {
         GOING_AWAY,
 
         /**
-         * Signals that the next bytes are left over from before the connection was reused, and are not the response to
-         * the current request. This happens if they were still in transit through the tunnel. The connection closes
-         * after delivering them.
+         * Stale bytes from before the current request are about to arrive. They were still in the tunnel when the
+         * connection was reused. The connection closes after delivering them.
          */
         EARLIER_INPUT
     }
@@ -82,10 +81,7 @@ public final class Dialer {
     /** The open UDP links that have a socket on this host, keyed by the socket's address. */
     private final Map<InetSocketAddress, DatagramLink> flows = new ConcurrentHashMap<>();
 
-    /**
-     * Caches, for each UDP endpoint, whether it is an admin address and must therefore be refused. The cache is cleared
-     * every ten seconds.
-     */
+    /** Caches whether each UDP endpoint is a forbidden admin address. Cleared every ten seconds. */
     private final Map<InetSocketAddress, Boolean> verdicts = new ConcurrentHashMap<>();
 
     private volatile long verdictsNanos = System.nanoTime();
@@ -105,8 +101,8 @@ public final class Dialer {
     }
 
     /**
-     * Sets the predicate that identifies admin addresses, to which connections are refused. It runs on an event loop
-     * for each connection.
+     * Sets the test for admin addresses. The dialer refuses to connect to such addresses. The test runs on an event
+     * loop for each connection.
      */
     public void refuse(Predicate<InetSocketAddress> these) {
         adminAddresses = these;
@@ -214,9 +210,8 @@ public final class Dialer {
     }
 
     /**
-     * Returns whether UDP flows to an endpoint are refused because it is an admin address. The answer is cached,
-     * because {@link #refuses} may read the table of all UDP sockets, which is too slow to do per flow. A stale answer
-     * could at worst let datagrams reach an admin address, where they can do no harm.
+     * Returns whether a UDP endpoint is a forbidden admin address. The check can be expensive, so the result is cached.
+     * A stale result is safe, because datagrams cannot harm the admin server.
      */
     private boolean refusesFlows(InetSocketAddress endpoint, long nowNanos) {
         if (nowNanos - verdictsNanos >= VERDICT_NANOS) {
@@ -246,9 +241,12 @@ public final class Dialer {
     }
 
     /**
-     * Stops the proxy from forwarding datagrams to itself in an endless loop. If {@code sender} is one of the proxy's
-     * own outgoing UDP sockets and is connected to {@code port}, fails that socket's link and returns true. May be
-     * called from any thread.
+     * Checks whether the proxy has sent a datagram to itself. If so, raises an error on the sending socket to prevent
+     * an endless loop. May be called from any thread.
+     *
+     * @param sender the datagram's source address
+     * @param port the port on which the datagram arrived
+     * @return whether a loop was found
      */
     public boolean breakLoop(InetSocketAddress sender, int port) {
         DatagramLink own = flows.get(sender);

@@ -10,9 +10,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes to and closes sockets directly, bypassing Netty's write queue. This is allowed only while the queue is empty
- * and no handler modifies the bytes. It avoids Netty's bookkeeping, and the buffer can be reused as soon as the call
- * returns.
+ * Performs socket writes and closes without going through Netty's write queue. This saves overhead, and lets the caller
+ * reuse a buffer as soon as the write returns. Use this class only if the queue is empty and no handler modifies
+ * outgoing data.
  */
 public final class DirectSocket {
     private static final Logger log = LoggerFactory.getLogger(DirectSocket.class);
@@ -42,10 +42,10 @@ public final class DirectSocket {
     }
 
     /**
-     * Closes a channel that has no TLS and no unsent data. Must be called on the channel's event loop.
+     * Closes a plaintext channel that has no unsent data. Must be called on the channel's event loop.
      *
-     * <p>Closing the file descriptor before the channel makes Netty skip two unnecessary system calls. One reads
-     * SO_LINGER. The other removes the descriptor from epoll, which the kernel does on close anyway.
+     * <p>The file descriptor is closed first, which saves two system calls. Netty then neither queries SO_LINGER nor
+     * unregisters the descriptor from epoll.
      */
     public static void close(Channel channel) {
         if (channel instanceof EpollSocketChannel epoll) {

@@ -14,20 +14,21 @@ import org.slf4j.LoggerFactory;
 /** The event loops of a proxy, and the socket API that they use. */
 public final class EventLoops implements AutoCloseable {
     /**
-     * The write buffer water marks. When a channel's write buffer reaches the high mark, the proxy stops reading from
-     * the opposite connection, and it resumes at the low mark. The marks are normally 64 and 128 KB, which is enough
-     * for a full window on a fast network. If the JVM has less than 64 MB of direct memory, the marks are lower, so
-     * that hundreds of slow readers cannot exhaust that memory.
+     * The backpressure thresholds for write buffers. The proxy stops reading from the sender at the high mark, and
+     * resumes at the low mark.
+     *
+     * <p>The marks are normally 64 and 128 KB, enough for a fast network. They are lower if the JVM has less than 64 MB
+     * of direct memory, which slow readers could otherwise exhaust.
      */
     static final WriteBufferWaterMark WATER_MARK =
             new WriteBufferWaterMark(ReceiveBuffer.BYTES, 2 * ReceiveBuffer.BYTES);
 
     /**
-     * The socket receive buffer size for {@linkplain ReceiveWindow fast transfers}. The kernel doubles it to half a
-     * megabyte, which is enough for 400 Mbit/s at a 10 ms round trip.
+     * The socket receive buffer size for {@linkplain ReceiveWindow fast transfers}. The kernel doubles it to 512 KB,
+     * enough for 400 Mbit/s at a 10 ms round trip.
      *
-     * <p>A larger buffer would also cost the proxy's own memory. When the sender half-closes, the epoll transport reads
-     * the whole buffer, even if reading is paused for a slow client.
+     * <p>A larger value would cost process memory as well as kernel memory. When the sender half-closes, Netty's epoll
+     * transport reads all buffered data, even if reading is paused.
      */
     public static final int RECEIVE_BUFFER_BYTES = 256 * 1024;
 

@@ -11,22 +11,22 @@ import java.util.PriorityQueue;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Selects the connections to close when an event loop is short of memory. It takes one connection at a time, from
- * clients in this order:
+ * Selects the connections to close when an event loop is short of memory. Each step picks a client, and then one of its
+ * connections.
+ *
+ * <p>The client is the largest memory user in the first non-empty group:
  *
  * <ol>
  * <li>Clients that hold more than a quarter of the used memory.
- * <li>Clients that have idle or stalled connections and use at least half as much memory as the average client. This
- * catches an attacker who spreads connections over many addresses.
+ * <li>Clients with idle or stalled connections, unless their memory use is below half the average. This catches
+ * attackers with many addresses.
  * <li>All other clients.
  * </ol>
  *
- * <p>Within each group, the client that uses the most memory comes first ("longest queue drop", Suter et al. 1998).
+ * <p>Idle and stalled connections are closed first. Otherwise, the highest score goes first, where score = memory ×
+ * time without progress.
  *
- * <p>A client loses its idle and stalled connections first. Beyond that, connections are ranked by memory use
- * multiplied by time without progress.
- *
- * <p>Times are {@link System#nanoTime()} values. Not thread-safe.
+ * <p>Based on "longest queue drop" (Suter et al. 1998). Times are {@link System#nanoTime()} values. Not thread-safe.
  */
 final class EvictionOrder {
     /**
@@ -34,12 +34,16 @@ final class EvictionOrder {
      */
     private static final int DOMINANT_PART = 4;
 
-    /** A connection that has been idle for this long is among the first to be closed when memory is short. */
+    /**
+     * Time without activity after which a connection counts as idle. Idle connections are among the first to be closed
+     * when memory is short.
+     */
     private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /**
-     * A request whose buffered data has not moved for this long is among the first to be aborted when memory is short.
-     * The time is long because even a steady download shows no progress while the kernel drains its send buffer.
+     * Time without progress after which a request counts as stalled. Stalled requests are among the first to be aborted
+     * when memory is short. The limit is generous, because even a steady download shows no progress while the kernel
+     * drains its send buffer.
      */
     private static final long STALLED_NANOS = TimeUnit.SECONDS.toNanos(10);
 
@@ -119,17 +123,14 @@ final class EvictionOrder {
         long bytes;
     }
 
-    /** A connection with its recent progress, and the values by which it is ranked for closing. */
+    /** One connection's statistics, used to decide which connections to close first. */
     private static final class Entry {
         final Sweepable holder;
         final long client;
         long mark;
         long progressNanos;
 
-        /**
-         * When the connection's buffers were last empty. Only the time after this counts as a stall, so that an idle
-         * period is not mistaken for one.
-         */
+        /** When the connection last had nothing to send. Time before this point never counts as a stall. */
         long emptyNanos;
 
         long bytes;

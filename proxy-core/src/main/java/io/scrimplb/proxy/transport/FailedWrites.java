@@ -4,9 +4,10 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 
 /**
- * Keeps a failed write to an application from ending the {@link ByteRelay}. An application that rejects an upload may
- * have sent a response before it stopped reading, and that response must still be relayed. The channel must have {@code
- * AUTO_CLOSE} turned off.
+ * Keeps the {@link ByteRelay} running when a write to the application fails. An application may reject an upload by
+ * sending a response and then ceasing to read. That response must still reach the client.
+ *
+ * <p>The channel must have {@code AUTO_CLOSE} turned off.
  */
 public class FailedWrites extends ChannelInboundHandlerAdapter {
 

@@ -5,12 +5,13 @@ import io.netty.handler.ssl.SslHandler;
 import io.netty.util.AttributeKey;
 
 /**
- * Estimated heap sizes of the fixed parts of a connection, in bytes. These amounts are charged to the {@link
- * MemoryBudget}. They were taken from HotSpot 17 class histograms with compressed pointers, and rounded up. If a peer
- * controls the size of some memory, the code that holds that memory charges it separately.
+ * Estimated sizes of the fixed parts of a connection, in bytes. These amounts are charged to the {@link MemoryBudget}.
+ * Memory whose size depends on the peer is charged separately.
+ *
+ * <p>The heap sizes were measured with class histograms on HotSpot 17 with compressed pointers, and rounded up.
  */
 public final class Footprint {
-    /** A socket with its pipeline and its handler, or a stream of a tunnel. */
+    /** The size of one socket, including its pipeline and handler. Also used for a tunnel stream. */
     public static final int SOCKET = 1_900;
 
     /**
@@ -45,7 +46,7 @@ public final class Footprint {
     /** The memory used by one request or session, not counting the bytes of the request head. */
     public static final int EXCHANGE = 1_200;
 
-    /** A UDP flow with its socket and one datagram that is queued or kept for a retry. */
+    /** The size of a UDP flow, including its socket and one buffered datagram. */
     public static final int FLOW = 4_200;
 
     /** The zlib state for one response. Like the zstd state, it is in native memory. */

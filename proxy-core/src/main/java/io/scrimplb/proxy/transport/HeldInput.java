@@ -4,8 +4,8 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
 
 /**
- * A handler that buffers received bytes before they reach the connection's protocol handler. The protocol handler
- * includes them in {@link Sweepable#heldBytes}, so that they count against the memory budget.
+ * A handler that buffers input before passing it to the protocol handler. The buffered bytes count against the memory
+ * budget; see {@link Sweepable#heldBytes}.
  */
 public interface HeldInput extends ChannelHandler {
     /** Returns the memory used by buffered input. */

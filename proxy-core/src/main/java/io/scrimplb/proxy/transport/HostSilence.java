@@ -6,15 +6,15 @@ import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.epoll.EpollTcpInfo;
 
 /**
- * Indicates whether the remote host of a connection is still acknowledging packets.
+ * Indicates whether a connection's remote host is still acknowledging packets.
  *
- * <p>This tells an unreachable host from a slow application. The host's kernel acknowledges data and keepalive probes
- * (RFC 9293, 3.8.4) even if the application is too busy to respond.
+ * <p>Used to distinguish a dead host from a slow application. A live host acknowledges data and keepalive probes even
+ * if its application is busy (RFC 9293, 3.8.4).
  */
 public enum HostSilence {
     /**
-     * No acknowledgements are known to be missing. This is always the result for NIO sockets and tunnel streams, whose
-     * acknowledgements cannot be observed.
+     * The host appears to be responding. Always reported for NIO sockets and tunnel streams, where we cannot observe
+     * acknowledgements.
      */
     NONE,
     /** Some acknowledgements are missing, possibly because of a short outage. */
@@ -24,7 +24,10 @@ public enum HostSilence {
 
     private static final int PROBE_SECONDS = 1;
 
-    /** The highest probe count that Linux allows, so that the caller rather than the kernel decides when to give up. */
+    /**
+     * The number of unanswered keepalive probes after which the kernel closes the connection. We use the Linux maximum
+     * so that the proxy can decide for itself when to give up.
+     */
     private static final int MAX_PROBES = 127;
 
     private static final TcpKeepAlive PROBING = new TcpKeepAlive(PROBE_SECONDS, PROBE_SECONDS, MAX_PROBES);
@@ -32,8 +35,8 @@ public enum HostSilence {
     private static final int LOST_PROBES = 7;
 
     /**
-     * Number of unanswered retransmissions after which the host is gone. Linux sends them after 0.2, 0.6, 1.4, 3 and
-     * 6.2 s at the earliest.
+     * The number of unanswered retransmissions after which the host is considered dead. Linux retransmits after 0.2,
+     * 0.6, 1.4, 3 and 6.2 s at the earliest.
      */
     private static final int LOST_RETRANSMISSIONS = 5;
 

@@ -9,15 +9,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Holds the listening sockets inherited from another process until listeners claim them. Both processes accept from the
- * same queue, so no connection is lost when either closes its descriptors. Requires epoll. Not thread-safe.
+ * Holds the listening sockets inherited from another process, until this process starts using them. The two processes
+ * share each socket's accept queue, so the handover loses no connections. Requires epoll. Not thread-safe.
  */
 public final class InheritedSockets implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(InheritedSockets.class);
 
     private final Map<ListenAddress, List<Integer>> descriptors;
 
-    /** @param descriptors open file descriptors of this process, by the address at which they listen */
+    /** @param descriptors the sockets' file descriptors in this process, keyed by listening address */
     public InheritedSockets(Map<ListenAddress, List<Integer>> descriptors) {
         this.descriptors = new HashMap<>(descriptors);
     }
@@ -35,7 +35,9 @@ public final class InheritedSockets implements AutoCloseable {
         return taken == null ? List.of() : taken;
     }
 
-    /** Closes the unclaimed descriptors. The other process's descriptors are not affected. */
+    /**
+     * Closes all inherited descriptors that were never taken. The previous process has its own copies, which stay open.
+     */
     @Override
     public void close() {
         descriptors.values().forEach(sockets -> sockets.forEach(InheritedSockets::close));

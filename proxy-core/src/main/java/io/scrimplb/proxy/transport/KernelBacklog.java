@@ -8,44 +8,46 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Measures how much data is stuck in kernel buffers because of one client connection. This covers the client's socket
- * and the endpoint sockets that serve only this connection. Sockets that are unlikely to have queued data are skipped,
- * so idle connections cost no system calls.
+ * Measures how much of a client connection's data is stuck in kernel buffers. Both the client's socket and its
+ * dedicated endpoint sockets are measured. To save system calls, sockets are skipped if they are probably empty.
  *
- * <p>Data that is flowing is not counted. It is bounded by the buffer sizes, and an attacker would have to spend
- * bandwidth to keep it flowing.
+ * <p>Data that keeps moving is not counted, because it costs an attacker bandwidth and cannot exceed the buffer sizes.
  *
  * <p>Times are {@link System#nanoTime()} values. Runs on the connection's event loop.
  */
 final class KernelBacklog {
-    /** A socket is "stuck" if it has not transferred a quarter of its queued data in this time. */
+    /** The time allowed for a socket to transfer a quarter of its queued data. A slower socket counts as "stuck". */
     private static final long STUCK_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-    /** A socket is "stalled" if it has not transferred a quarter of its queued data since the last sweep. */
+    /**
+     * The time allowed for a socket to transfer a quarter of its queued data before it counts as "stalled". It equals
+     * the interval between the event loop's periodic checks.
+     */
     private static final long STALLED_NANOS = TimeUnit.MILLISECONDS.toNanos(Loop.SWEEP_MILLIS);
 
     private static final int MOVED_PART = 4;
 
     /**
-     * How many bytes a connection must transfer before its empty sockets are measured again. This saves system calls on
-     * connections with little traffic.
+     * The amount of data that a connection must transfer before its empty sockets are measured again. This threshold
+     * saves system calls on quiet connections.
      */
     private static final int UNMEASURED_BYTES = 8 * 1024;
 
     /**
-     * Estimated number of bytes that pile up in an application's send buffer when a client stops reading a response.
-     * The proxy cannot measure that buffer. It still counts it against the client's memory limit, because the buffer is
-     * about ten times as large as the proxy's own and is often on the same machine.
+     * Estimated number of bytes that pile up in an application's send buffer when a client stops reading. The proxy
+     * cannot measure the real amount.
+     *
+     * <p>These bytes count against the client's memory limit, because the application often runs on the proxy's
+     * machine.
      */
     static final int APPLICATION_BYTES = 600 * 1024;
 
     /**
-     * Estimated number of bytes that pile up in an application's send buffer when a fast download stalls. The proxy
-     * enlarges its {@link ReceiveWindow} for a fast download, which makes the application's buffer grow too. The value
-     * is about three quarters of what {@code ss -m} typically shows on loopback.
+     * Estimated number of bytes in an application's send buffer when a fast download stalls, as measured with {@code ss
+     * -m}. Fast downloads buffer more data because they get a wider {@link ReceiveWindow}.
      *
-     * <p>This high estimate must not penalise a client for a brief network outage. It is therefore used only while the
-     * client's socket is empty, which shows that the network is not the cause of the stall.
+     * <p>The estimate is used only if the client's socket is empty. Otherwise, the stall may be the network's fault
+     * rather than the client's.
      */
     private static final int WIDE_APPLICATION_BYTES = 1400 * 1024;
 
@@ -56,28 +58,25 @@ final class KernelBacklog {
     static final int FULL_QUEUE_BYTES = 32 * 1024;
 
     /**
-     * A client that reads almost nothing for this long is considered to have stopped reading. "Almost nothing" means
-     * less than {@link #READING_BYTES} per pending response. The period is long enough to cover a brief mobile network
-     * outage.
+     * How long a client may make no progress before it counts as stopped. The time allows for a brief mobile network
+     * outage. To make progress, the client must read at least {@link #READING_BYTES} bytes per pending response.
      */
     private static final long STOPPED_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     private static final int READING_BYTES = 2 * 1024;
 
     /**
-     * A client that stalls before it has read this many bytes gets no grace period. It has probably never opened its
-     * flow-control window, so it counts as not reading right away.
+     * Brief stalls are tolerated only after a client has read the first kilobyte. A client that has read less has
+     * probably never opened its flow-control window.
      */
     private static final int FIRST_BYTES = 1024;
 
-    /**
-     * A client with pending data is considered to be still reading if it receives this many bytes between two sweeps.
-     */
+    /** Minimum number of bytes that a client must receive between two periodic checks to count as still reading. */
     private static final int READ_PER_SWEEP_BYTES = 1024;
 
     /**
-     * The longest grace period, in sweeps, that a client can earn by reading steadily. If the client then stalls, for
-     * example in a brief network outage, its buffered responses are exempt from its hard memory limit for this long.
+     * The maximum grace period before the hard memory limit applies to a stalled client. It lets clients survive a
+     * brief network outage. The unit is the event loop's sweep interval.
      */
     private static final long MAX_EXCUSED_SWEEPS = STOPPED_NANOS / STALLED_NANOS;
 
@@ -105,14 +104,14 @@ final class KernelBacklog {
     private boolean stopped;
 
     /**
-     * The connection's total of transferred bytes at the previous sweep, used to tell whether the client is still
-     * reading. It is -1 if no data was waiting for the client.
+     * The connection's byte count at the previous periodic check, or -1 if no data was waiting for the client. A rising
+     * count shows that the client is still reading.
      */
     private long transferredBytes = -1;
 
     /**
-     * The number of sweeps for which this connection is still exempt from its client's hard memory limit. A client
-     * earns this grace period by continuing to read; see {@link #observeReading}.
+     * How much longer this connection is exempt from the client's hard memory limit, counted in periodic checks
+     * (sweeps). The exemption is extended while the client keeps reading; see {@link #observeReading}.
      */
     private long excusedSweeps;
 
@@ -147,8 +146,8 @@ final class KernelBacklog {
     }
 
     /**
-     * Measures the sockets of a client connection. Returns null if the connection has had so little activity that no
-     * data can be queued.
+     * Measures the data queued in a client connection's sockets. Returns null without measuring if the connection has
+     * barely been used.
      */
     static @Nullable KernelBacklog measure(Sweepable holder, long nowNanos) {
         Channel client = holder.clientChannel();
@@ -181,8 +180,8 @@ final class KernelBacklog {
                 stalledBytes += queues.sendBytes() + pipedBytes(client);
             }
         }
-        // Measure how long the client has made no real progress, which means reading at least readingStep bytes. A
-        // client that had nothing to read always counts as making progress.
+        // Measure the time since the client last made progress. Progress means reading at least readingStep bytes, or
+        // having nothing to read.
         long stillNanos = reading.still(mark, readingStep, nowNanos);
         boolean connectionStalls = stillNanos >= STALLED_NANOS;
         boolean lineIsFree = KernelSocket.isAvailable(client) && !wasQueued(client);
@@ -196,11 +195,11 @@ final class KernelBacklog {
     }
 
     /**
-     * Exempts this connection from the client's hard memory limit for a while if the client is still reading. On a slow
-     * link, responses pile up even though the client reads as fast as it can.
+     * Exempts this connection from the hard memory limit while the client keeps reading, so that a slow link is not
+     * penalized.
      *
-     * <p>The exemption normally lasts until the next sweep. A client with several pending responses gradually earns a
-     * longer one, because a brief network outage would stall them all at once.
+     * <p>The exemption normally lasts until the next periodic check. A client with several pending responses gradually
+     * earns a longer exemption, which lets it survive a brief network outage.
      */
     private void observeReading(Channel client, long mark) {
         boolean measurable = KernelSocket.isAvailable(client);
@@ -209,8 +208,8 @@ final class KernelBacklog {
             excusedSweeps = 0;
             return;
         }
-        // Prefer the kernel's byte count to the connection's own progress counter. That counter changes only on socket
-        // writes, which can be seconds apart on a slow link.
+        // Prefer the kernel's byte count. The "mark" parameter is less precise because it changes only on writes, which
+        // can be seconds apart on a slow link.
         long transferred = measurable ? KernelSocket.transferredBytes(client) : mark;
         excusedSweeps = Math.max(0, excusedSweeps - 1);
         if (transferredBytes >= 0 && transferred - transferredBytes >= READ_PER_SWEEP_BYTES) {
@@ -224,11 +223,11 @@ final class KernelBacklog {
     }
 
     /**
-     * Adds the data queued on one endpoint connection to the totals.
+     * Measures the data queued on one endpoint connection and adds it to this backlog.
      *
-     * @param connectionStalls whether the client's connection is stalled. An endpoint connection that cannot be
-     *     measured, such as a tunnel stream, is assumed to be in the same state
-     * @param lineIsFree whether the client's socket is empty, which rules out the network as the cause of a stall
+     * @param connectionStalls whether the client connection is stalled; used as a fallback if the endpoint connection
+     *     cannot be measured
+     * @param lineIsFree whether the client's socket is empty. If so, the network is not causing a stall
      */
     private void addEndpoint(Channel endpoint, boolean connectionStalls, boolean lineIsFree, long nowNanos) {
         KernelSocket.Queues queues = KernelSocket.queues(endpoint);
@@ -281,15 +280,18 @@ final class KernelBacklog {
         return waiting != null && waiting.current() instanceof FileRegion pipe ? pipe.count() - pipe.transferred() : 0;
     }
 
-    /** Returns the kernel memory, in bytes, of the sockets whose queued data has hardly moved for two seconds. */
+    /**
+     * Returns the bytes of kernel memory used by stuck sockets. A socket is stuck after two seconds with little
+     * progress.
+     */
     long stuckBytes() {
         return stuckBytes;
     }
 
     /**
-     * Returns the bytes that count against the client's normal memory limit. These are the bytes in sockets whose data
-     * has been stuck for a while. If the client has stopped reading, the estimated contents of the applications' send
-     * buffers are added.
+     * Returns the number of bytes that count against the client's normal memory limit. Data that is stuck in the
+     * proxy's sockets always counts. Once the client stops reading, an estimate for the applications' send buffers is
+     * added.
      */
     long shareBytes() {
         return stuckBytes + (stopped ? applicationBytes : 0);
@@ -304,12 +306,11 @@ final class KernelBacklog {
     }
 
     /**
-     * Returns the bytes that count against the client's hard memory limit. These are the bytes of stalled responses, in
-     * both the proxy's and the applications' sockets. Stalled uploads are excluded, because they are the application's
+     * Returns the size of the client's stalled responses, which counts against the client's hard memory limit. The size
+     * includes data in the application's send buffers. Stalled uploads are excluded because they are not the client's
      * fault.
      *
-     * <p>The result is 0 while the client keeps reading, because its responses are then merely waiting their turn on a
-     * slow link.
+     * <p>Returns 0 while the client keeps reading, so that a slow link is not penalized.
      */
     long ceilingBytes() {
         return excusedSweeps > 0 ? 0 : stalledBytes;

@@ -17,15 +17,14 @@ import org.slf4j.LoggerFactory;
  */
 public final class KernelPipes {
     /**
-     * Maximum number of pipes, which is half of the 1024 full-size pipes that Linux allows a user by default (see
-     * fs.pipe-user-pages-soft). Beyond the kernel's limit, a new pipe gets only one or two pages instead of 16, which
-     * makes it useless.
+     * The maximum number of pipes. By default, Linux allows each user 1024 full-size pipes (fs.pipe-user-pages-soft),
+     * and makes further pipes too small to be useful. This process uses at most half of that allowance.
      */
     private static final int MOST = 512;
 
     /**
-     * One pipe is allowed per this many available file descriptors. A pipe needs two, so pipes use at most an eighth of
-     * all descriptors.
+     * Sets the pipe limit to 1/16 of the file descriptor limit. A pipe needs two descriptors, so pipes use at most 1/8
+     * of all descriptors.
      */
     private static final int DESCRIPTORS_A_PIPE = 16;
 

@@ -16,19 +16,21 @@ import org.slf4j.LoggerFactory;
  */
 final class KernelSocket {
     /**
-     * Maximum unsent data that the kernel accepts for a socket. Data in flight is not limited, so distant peers lose no
-     * throughput. Without this limit, a peer that stops reading leaves up to 4 MB in the socket.
+     * Limits the unsent data in a socket's kernel buffer. Otherwise, a peer that stops reading could tie up 4 MB. Data
+     * in flight does not count, so the limit does not reduce throughput.
      */
     private static final int MAX_UNSENT_BYTES = 64 * 1024;
 
-    /** Replaces {@link #MAX_UNSENT_BYTES} for new clients while memory is scarce, at the cost of more system calls. */
+    /**
+     * Replaces {@code MAX_UNSENT_BYTES} for new clients while memory is low. It saves memory at the cost of more system
+     * calls.
+     */
     private static final int SCARCE_UNSENT_BYTES = 4 * 1024;
 
     /**
-     * The TCP segment size for loopback connections, where the default is 64 KB. Linux derives the send buffer size
-     * from the segment size, so a smaller value saves memory. When the proxy stops reading a local application's
-     * response, only 0.6 MB is buffered instead of 4 MB. Transfers stay efficient, because the kernel still passes many
-     * segments at once.
+     * The TCP segment size for loopback connections, reduced from 64 KB to save memory. Linux sizes the send buffer
+     * according to the segment size. With this value, a stalled response occupies 0.6 MB instead of 4 MB. Throughput
+     * does not suffer, because the kernel batches segments.
      */
     private static final int LOOPBACK_SEGMENT_BYTES = 7_000;
 
@@ -54,7 +56,7 @@ final class KernelSocket {
 
     private static final Logger log = LoggerFactory.getLogger(KernelSocket.class);
 
-    /** Bytes of kernel memory in the two queues of a socket, as {@code ss -m} shows them. */
+    /** The kernel memory used by a socket's receive and send queues. The values match the output of {@code ss -m}. */
     record Queues(int receiveBytes, int sendBytes) {}
 
     private KernelSocket() {}
@@ -82,8 +84,8 @@ final class KernelSocket {
     }
 
     /**
-     * Sets the largest window that the socket advertises. The kernel does not raise this limit when the receive buffer
-     * is enlarged after connecting.
+     * Sets the socket's maximum TCP receive window. Call this after enlarging a connected socket's receive buffer,
+     * because the kernel does not raise the maximum by itself.
      */
     static void setMaxWindow(Channel channel, int bytes) {
         set(channel, TCP_WINDOW_CLAMP, bytes);

@@ -13,14 +13,14 @@ import io.netty.util.ReferenceCountUtil;
 /**
  * Closes a connection after its last response has been written.
  *
- * <p>Closing while the client is still sending causes a TCP reset, which can destroy the response (RFC 9112, 9.6). If
- * that is possible, this handler shuts down only the output, and discards input for a while before it closes.
+ * <p>Closing while the client is still sending would cause a TCP reset, which can destroy the response (RFC 9112, 9.6).
+ * In that case, this handler first shuts down the output and discards input for a while.
  *
- * <p>The connection also stays open while the kernel has unsent data, because the {@link MemoryBudget} cannot measure a
- * closed socket.
+ * <p>The handler also waits until the kernel's send buffer is empty, because {@link MemoryBudget} cannot track the
+ * buffers of closed sockets.
  */
 public final class LingeringClose extends SweepableHandler {
-    /** How long to linger without input from the client after the output has been shut down. */
+    /** How long to wait for more data from the client once our output is shut down. */
     public static final long SILENCE_NANOS = 2_000_000_000L;
 
     /** How long the client may continue to send. */
@@ -58,8 +58,8 @@ public final class LingeringClose extends SweepableHandler {
     }
 
     /**
-     * Closes a channel with a reset, so that the peer sees a failure instead of a normal close. Any TLS engine is
-     * bypassed, because it would send close_notify (RFC 8446, 6.1) and wait for the peer to read that message.
+     * Resets a connection, so that the peer sees a failure. On a TLS connection, this skips close_notify (RFC 8446,
+     * 6.1), which would signal a clean shutdown and could delay the close.
      */
     public static void reset(Channel channel) {
         discardOnClose(channel);
@@ -72,7 +72,10 @@ public final class LingeringClose extends SweepableHandler {
         }
     }
 
-    /** Makes the kernel drop what it has not sent when the channel is closed. It would otherwise keep trying for minutes. */
+    /**
+     * Tells the kernel to discard unsent data when the channel closes. By default, the kernel keeps trying to send for
+     * minutes.
+     */
     static void discardOnClose(Channel channel) {
         if (channel.isActive()) {
             channel.config().setOption(ChannelOption.SO_LINGER, 0);
@@ -100,15 +103,14 @@ public final class LingeringClose extends SweepableHandler {
     }
 
     /**
-     * Returns a marker for detecting a peer that has stopped reading. The marker changes whenever a queued buffer has
-     * been sent completely, and does not change when more data is queued behind it.
+     * Returns a value that changes each time a queued buffer has been fully sent. If the value stays the same, the peer
+     * has probably stopped reading.
      *
-     * <p>A buffer holds up to 64 KiB, so a peer that reads less than that within a timeout may appear stalled.
+     * <p>Buffers hold up to 64 KiB, so a very slow reader can also appear stalled.
      */
     public static long pendingMark(Channel channel) {
-        // Use the identity of the oldest queued buffer as the marker. The queue size would not work, because a client
-        // could change it without reading anything, by sending PINGs that we answer. A recycled buffer can hide
-        // progress from one check, but is unlikely to do so at every check until the timeout.
+        // Use the identity of the oldest queued buffer. Buffer recycling can hide progress, but rarely twice in a row.
+        // Do not use the queue size, which a client can change just by sending PINGs.
         ChannelOutboundBuffer waiting = channel.unsafe().outboundBuffer();
         Object oldest = waiting == null ? null : waiting.current();
         return oldest == null ? -1 : System.identityHashCode(oldest);
@@ -153,8 +155,8 @@ public final class LingeringClose extends SweepableHandler {
         flushed = true;
         flushedNanos = System.nanoTime();
         watch.restart(flushedNanos);
-        // Discard input at the start of the pipeline, before it is decrypted. OpenSSL's engine fails if data arrives
-        // after output has been shut down, and the TLS handler would then close the connection immediately.
+        // Discard input before it reaches the TLS handler. OpenSSL treats input after a shutdown as an error, which
+        // would close the connection too early.
         channel.pipeline().addFirst(new Discarding());
         HeldInput.discard(channel);
         endOutput(channel);

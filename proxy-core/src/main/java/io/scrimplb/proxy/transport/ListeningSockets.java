@@ -55,14 +55,17 @@ public final class ListeningSockets implements BoundPort {
     /** Timeout for binding or closing a socket. */
     static final long TIMEOUT_MILLIS = 5_000;
 
-    /** Number of bind attempts, spanning about 0.1 s, before a busy port is assumed to belong to another program. */
+    /**
+     * Number of attempts to bind a busy port. Together they take about 0.1 s. If all fail, the port is assumed to
+     * belong to another program.
+     */
     private static final int CLAIM_ATTEMPTS = 10;
 
     private static final long CLAIM_PAUSE_NANOS = 10_000_000L;
 
     /**
-     * An event loop keeps the connections that it accepts until it has about an eighth more than another loop. It then
-     * passes new connections to that loop; see {@link Acceptor}.
+     * The connection counts of event loops may differ by about one eighth. If they differ by more, {@link Acceptor}
+     * passes new connections to a less busy loop.
      */
     private static final int SHARED_SLACK_DIVISOR = 8;
 
@@ -88,8 +91,8 @@ public final class ListeningSockets implements BoundPort {
     /**
      * Binds the address and starts accepting connections. Blocks, so it must not run on an event loop.
      *
-     * @param connections creates the first handler of a connection. The function runs on the accepting loop. Its
-     *     argument is the loop that will serve the connection
+     * @param connections given a new connection's event loop, creates the connection's first handler. It is called on
+     *     the listening socket's event loop
      * @throws IOException if the address cannot be bound
      */
     public static ListeningSockets bind(
@@ -133,10 +136,12 @@ public final class ListeningSockets implements BoundPort {
     }
 
     /**
-     * Listens on sockets inherited from another process, which may keep using them. They start out as {@linkplain
-     * #share shared}. This method requires epoll, and blocks, so it must not run on an event loop.
+     * Listens on sockets inherited from another process. That process may keep using the sockets, so they are marked as
+     * {@linkplain #share shared}.
      *
-     * @param descriptors one or more descriptors, of which this method takes ownership even if it fails
+     * <p>Requires epoll. This method blocks and must not run on an event loop.
+     *
+     * @param descriptors one or more file descriptors. This method takes ownership of them, even on failure
      */
     public static ListeningSockets inherit(
             EventLoops loops,
@@ -146,8 +151,8 @@ public final class ListeningSockets implements BoundPort {
             boolean accepts)
             throws IOException {
         int count = loops.loops().size();
-        // The other process may have had a different number of loops. If there are more sockets than loops, give some
-        // loops several sockets, because closing a socket would reset its queued connections.
+        // We may have inherited more sockets than we have event loops. Closing the extra sockets would reset their
+        // queued connections, so let a loop handle several sockets.
         int slackDivisor = descriptors.size() < count ? 0 : SHARED_SLACK_DIVISOR;
         List<Socket> sockets = new ArrayList<>(descriptors.size());
         ListeningSockets inherited = new ListeningSockets(loops, address, sockets);
@@ -209,7 +214,7 @@ public final class ListeningSockets implements BoundPort {
                 channel.config().setOption(UnixChannelOption.SO_REUSEPORT, true);
             }
         } catch (ChannelException e) {
-            // There is no file descriptor for the socket.
+            // The socket could not be created, typically because the process has run out of file descriptors.
             throw new IOException(reason(e), e);
         }
         return open(loops, loop, channel, address, slackDivisor, connections, accepts);
@@ -324,14 +329,13 @@ public final class ListeningSockets implements BoundPort {
     }
 
     /**
-     * Refuses new connections from now on, but lets TCP handshakes in progress complete. Closing the listening socket
-     * instead would reset those handshakes, and under load some handshake is always in progress.
+     * Refuses new connections, but lets unfinished TCP handshakes complete. Simply closing the listening sockets would
+     * reset those handshakes.
      *
-     * <p>This works by binding the sockets to a network interface that does not exist, so that no new SYN matches them.
-     * Linux allows that without privileges since 5.7. A handshake in progress keeps the interface that it began with.
+     * <p>The trick is to bind the sockets to a nonexistent network interface, so that they receive no new SYN packets.
+     * Since Linux 5.7, this needs no privileges.
      *
-     * @return false if the system does not support this, or if another process shares the sockets and still accepts
-     *     connections
+     * @return false if the system lacks support, or if the sockets are shared with another process
      */
     @Override
     public boolean refuseNew() {
@@ -363,8 +367,8 @@ public final class ListeningSockets implements BoundPort {
         for (Socket socket : sockets) {
             socket.channel().closeFuture().awaitUninterruptibly(TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
             if (loops.api() == SocketApi.NIO) {
-                // The JDK releases the port only when the selector next runs. Wait for a scheduled task, which runs
-                // after the selector has done so.
+                // The JDK does not release the port until the selector runs again. Scheduled tasks run after the
+                // selector, so schedule an empty task and wait for it.
                 socket.channel()
                         .eventLoop()
                         .schedule(() -> {}, 1, TimeUnit.MILLISECONDS)

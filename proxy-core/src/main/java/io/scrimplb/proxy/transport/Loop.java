@@ -14,27 +14,30 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One event loop with its own resources. Methods must be called on its thread, except the accessors, the count of connections,
- * and {@link #close}.
+ * An event loop and its resources. Most methods must be called on the loop's thread. The exceptions are the accessors,
+ * the methods that count connections, and {@link #close}.
  */
 public final class Loop {
     /** Interval between sweeps, which is also the maximum delay in detecting a timeout. */
     public static final long SWEEP_MILLIS = 250;
 
     /**
-     * A delay longer than this suggests that the process was paused, for example by garbage collection. The loop then
-     * polls its sockets again before it checks timeouts, because responses may have arrived during the pause. The value
-     * is a third of the proxy's shortest timeout.
+     * The delay above which the loop assumes that the process was paused, for example by garbage collection. Responses
+     * may have arrived during a pause, so the loop polls its sockets again before checking timeouts. The value is a
+     * third of the proxy's shortest timeout.
      */
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     /**
-     * Maximum number of times that the timeout check is postponed to poll the sockets again. The limit ensures that a
-     * loop that is always slow still checks timeouts.
+     * Maximum number of socket polls before a timeout check. Without a limit, a constantly slow loop would postpone the
+     * check forever.
      */
     private static final int MAX_POLLS = 4;
 
-    /** Time between two log lines about failed sweeps. One fault may affect thousands of connections. */
+    /**
+     * Minimum interval between log messages about exceptions in the periodic check of connections. Without this limit,
+     * one fault could be logged for thousands of connections.
+     */
     private static final long LOG_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     private static final Logger log = LoggerFactory.getLogger(Loop.class);
@@ -51,7 +54,7 @@ public final class Loop {
     private Sweepable[] swept = new Sweepable[64];
     private int sweptCount;
 
-    /** Whether a sweep is scheduled. A loop with nothing to sweep has no timer. */
+    /** Whether the next periodic check is scheduled. The timer stops while there is nothing to check. */
     private boolean sweeping;
 
     private long nowNanos = System.nanoTime();
@@ -106,7 +109,7 @@ public final class Loop {
         return unreadInput;
     }
 
-    /** Lets a channel read into the loop's shared buffer. To be called before the first read. */
+    /** Makes a channel use the loop's shared receive buffer. Must be called before the channel's first read. */
     public void share(Channel channel) {
         channel.config().setRecvByteBufAllocator(receiving);
     }
@@ -134,16 +137,15 @@ public final class Loop {
         return encrypting;
     }
 
-    /** Reads the clock and caches the time. Called at the start of each event, whose handlers then use {@link #now}. */
+    /** Refreshes the cached time that {@link #now} returns. Called at the start of each event. */
     public long tick() {
         nowNanos = System.nanoTime();
         return nowNanos;
     }
 
     /**
-     * Returns a cached {@link System#nanoTime()} value, taken at the start of the current event or, at worst, at the
-     * last sweep. A request needs many timestamps, and reading the clock for each would cost more than parsing the
-     * request.
+     * Returns a cached {@link System#nanoTime()} value. The cache is refreshed at the start of an event and at every
+     * periodic check. Without it, clock reads would cost more per request than parsing does.
      */
     public long now() {
         return sweeping ? nowNanos : System.nanoTime();
@@ -185,9 +187,8 @@ public final class Loop {
     }
 
     /**
-     * Returns the data in a buffer that is suitable for queueing, and takes ownership of {@code bytes}. The data is
-     * copied if its buffer is shared or much too large. For example, a heavily padded TLS record can deliver a single
-     * byte in a 16 KB buffer.
+     * Prepares a buffer for being queued. If the buffer is shared or mostly empty, it is released and a compact copy is
+     * returned. Otherwise, the same buffer is returned.
      */
     public ByteBuf unshared(ByteBuf bytes) {
         if (bytes.refCnt() == 1
@@ -230,7 +231,10 @@ public final class Loop {
         memory.forget(one);
     }
 
-    /** Calls {@code action} for every object in the sweep. The action may remove that object. */
+    /**
+     * Calls {@code action} on every object that is registered for periodic checks. The action may unregister its
+     * argument.
+     */
     public void forEachSweepable(Consumer<Sweepable> action) {
         // Iterate backwards so that the action can safely remove its element. A removal moves the last element into the
         // gap, and that element has already been visited.
@@ -257,8 +261,8 @@ public final class Loop {
     }
 
     /**
-     * Adds a listener to a connection attempt and ensures that it runs on this loop. Netty uses another thread if the
-     * socket could not be created, for example for lack of file descriptors.
+     * Calls {@code listener} on this loop when a connection attempt finishes. A plain Netty listener would run on
+     * another thread if the socket could not be created.
      */
     public void listen(ChannelFuture connecting, Consumer<ChannelFuture> listener) {
         connecting.addListener(done -> {
@@ -278,12 +282,10 @@ public final class Loop {
     }
 
     /**
-     * Runs the sweep, which checks timeouts, after the sockets have been polled. If this thread was paused, an
-     * immediate sweep would time out responses that have arrived but are still unread.
+     * Polls the sockets and then checks timeouts. Polling first avoids false timeouts when responses have arrived
+     * during a pause of this thread. To force a poll, the check is submitted to Netty as a scheduled task.
      *
-     * <p>Scheduling the sweep as a task is enough, because Netty polls before it runs a newly scheduled task.
-     *
-     * @param polls the maximum number of polls, in case the thread is paused again
+     * @param polls the maximum number of polls. Polling is repeated if the thread is paused again
      */
     private void sweepAfterPoll(int polls) {
         long before = System.nanoTime();

@@ -22,29 +22,29 @@ public final class MemoryBudget {
     public enum Area {
         /** Connection and request objects, as estimated by {@link Footprint}. */
         HEAP,
-        /** Direct memory with data that waits for a client or an endpoint. */
+        /** Direct buffers that hold data waiting to be sent to a client or an endpoint. */
         BUFFERS,
         /** Kernel socket buffers and pipes that hold stuck data. */
         KERNEL
     }
 
     /**
-     * The normal limit on the kernel memory that one client's stalled data may occupy. It is enough for ten paused
-     * downloads. The limit applies even if the overall budget has room.
+     * The per-client soft limit for data that is stuck in kernel buffers. It allows about ten paused downloads, and
+     * applies even when memory is plentiful.
      */
     public static final long CLIENT_SHARE_BYTES = 12L << 20;
 
     /**
-     * The hard limit on the memory that one client's stalled responses may hold. Data in the applications' sockets
-     * counts too. When a client exceeds the limit, the proxy immediately closes enough connections to bring it within
-     * {@code CLIENT_SHARE_BYTES}. The client's new requests are also {@linkplain #isRefused refused} for a while.
+     * The per-client hard limit for stalled response data, including data in the applications' send buffers.
+     *
+     * <p>When a client exceeds it, the proxy immediately closes enough connections to get back under the soft limit.
+     * The client is also blocked for a while; see {@link #isRefused}.
      */
     public static final long CLIENT_CEILING_BYTES = 2 * CLIENT_SHARE_BYTES;
 
     /**
-     * Each client's {@linkplain #maxPausedBytes paused transfers} may occupy at least this much memory, even if the
-     * budget is small. A transfer is paused when the client cannot keep up with it. The value allows 64 downloads on
-     * one slow link.
+     * The minimum memory allowance for one client's paused transfers; see {@link #maxPausedBytes}. A transfer pauses
+     * when the client cannot keep up. The allowance covers 64 downloads over a slow link.
      */
     private static final long MIN_PAUSED_BYTES = 88L << 20;
 
@@ -54,10 +54,7 @@ public final class MemoryBudget {
      */
     private static final int PAUSED_DIVISOR = 4;
 
-    /**
-     * An address that may stand for many clients, such as a local proxy, gets this many times the usual memory limit
-     * for paused transfers.
-     */
+    /** A shared address, such as that of a local proxy, gets four times the usual memory limit for paused transfers. */
     private static final int CLIENTS_OF_SHARED_PEER = 4;
 
     /** The JVM's limit for direct memory. */
@@ -82,8 +79,8 @@ public final class MemoryBudget {
     private final PenalizedClients refused = new PenalizedClients();
 
     /**
-     * Maps each {@linkplain ClientAddresses#clientKey client} to the estimated memory of its {@linkplain PausedTransfer
-     * paused transfers} on all event loops. A client without paused transfers has no entry.
+     * The estimated memory held by each client's paused transfers, across all event loops. The keys come from {@link
+     * ClientAddresses#clientKey}. Clients with no paused transfers are omitted.
      */
     private final Map<Long, Long> pausedBytes = new ConcurrentHashMap<>();
 
@@ -92,9 +89,8 @@ public final class MemoryBudget {
     private volatile long banBytes;
 
     /**
-     * Creates the budget from this JVM's limits. Buffered data may use five eighths of the direct memory, leaving the
-     * rest for data in transit and the {@link TightAllocator} pools. The kernel limit is 1.5 times the sum of heap and
-     * direct memory.
+     * Creates a budget based on this JVM's memory limits. Buffered data may use 5/8 of the direct memory. The rest is
+     * left for data in transit and for buffer pools. Kernel buffers may use {@code 1.5 * (heap + direct memory)}.
      */
     public MemoryBudget(int loops) {
         this(
@@ -112,8 +108,8 @@ public final class MemoryBudget {
     }
 
     /**
-     * Returns the heap available for connections and routes, which is two thirds of what an idle process leaves free.
-     * The rest is headroom for the garbage collector.
+     * Returns the heap budget for connections and routes. It starts from the free heap of an idle process, and sets a
+     * third aside for the garbage collector.
      */
     public static long usableHeap(long maxHeapBytes) {
         return Math.max(maxHeapBytes / 4, (maxHeapBytes - IDLE_HEAP_BYTES) / 3 * 2);
@@ -129,8 +125,8 @@ public final class MemoryBudget {
     }
 
     /**
-     * Reserves heap for the ban list, replacing the previous reservation. The reservation reduces the heap available to
-     * connections, but never by more than half.
+     * Sets the amount of heap reserved for the ban list. The amount is deducted from the heap limit for connections,
+     * but at least half of that limit always remains.
      */
     public void reserveForBans(long bytes) {
         banBytes = bytes;
@@ -181,22 +177,21 @@ public final class MemoryBudget {
     }
 
     /**
-     * Returns the counter with which {@code RequestPacer} limits the concurrent requests of a {@linkplain
-     * ClientAddresses#clientKey client}. All event loops update the same counter, so that the limit spans all of the
-     * client's connections.
+     * Returns a client's counter of concurrent requests, for use by {@code RequestPacer}. All event loops share the
+     * counter, so it covers all of the client's connections. Clients are hashed to a fixed number of counters, so two
+     * clients may get the same counter.
      *
-     * <p>Clients are hashed to a fixed number of counters, so two clients may share one.
+     * @param client the {@linkplain ClientAddresses#clientKey client key}
      */
     AtomicInteger pacedRequests(long client) {
         return pacedRequests[(int) (client * hashFactor >>> (Long.SIZE - COUNTER_BITS))];
     }
 
     /**
-     * Returns whether new requests and sessions on a connection must be rejected because its client recently exceeded
-     * the hard memory limit, {@link #CLIENT_CEILING_BYTES}.
+     * Returns whether a client is temporarily blocked for exceeding its hard memory limit. If so, its new requests and
+     * sessions must be rejected. Must be called on the connection's event loop.
      *
-     * <p>An address that may stand for many clients is never refused, because one client could then lock out the rest.
-     * Must be called on the connection's event loop.
+     * <p>An address is never blocked if many clients may share it, as with a local proxy.
      */
     public boolean isRefused(@Nullable Channel client) {
         return !refused.isEmpty()
@@ -211,8 +206,8 @@ public final class MemoryBudget {
     }
 
     /**
-     * Returns how much memory a client's {@link PausedTransfer}s may occupy in total. Unlike the limits on stalled
-     * data, this limit also applies to a slow client that keeps reading. Must be called on the connection's event loop.
+     * Returns a client's total memory limit for paused transfers. This limit applies even if the client is still
+     * reading slowly. Must be called on the connection's event loop.
      */
     long maxPausedBytes(Channel client) {
         long bytes = Math.max(MIN_PAUSED_BYTES, kernelBytes / PAUSED_DIVISOR);

@@ -19,41 +19,38 @@ import org.slf4j.LoggerFactory;
 /**
  * Keeps one event loop's connections within the {@link MemoryBudget}. Confined to that loop.
  *
- * <p>Code that allocates heap reports the amount with {@link #charge}, and buffers are counted by the allocator. The
- * ledger {@linkplain #enforce enforces} the budget before each new connection, read or HTTP/2 stream, so a burst can
- * exceed the budget only by a fixed fraction.
+ * <p>Callers report heap allocations by calling {@link #charge}. Buffers are counted automatically. The budget is
+ * checked before each new connection, read or HTTP/2 stream, so a burst can exceed it only by a fixed fraction.
  *
- * <p>An <em>audit</em> asks every {@link Sweepable} for its actual usage and replaces all earlier charges with the sum.
- * Charges therefore need not be returned and cannot leak. An audit runs on every sweep and whenever the charges exceed
- * the budget. If the actual usage is too high, the audit closes connections in {@link EvictionOrder}.
+ * <p>Callers need not report freed memory. Instead, an <em>audit</em> recomputes the total from the actual usage of
+ * each {@link Sweepable}. Audits run periodically, and whenever the total exceeds the budget. If the actual usage is
+ * too high, connections are closed; see {@link EvictionOrder}.
  *
- * <p>Kernel memory is not allocated by this code, so it is measured on every sweep instead. The sweep also enforces the
- * {@linkplain ClientShares per-client limits} on kernel memory. Between sweeps, each {@link PausedTransfer} is counted
- * with an estimate.
+ * <p>Kernel memory is measured periodically and checked against the {@linkplain ClientShares per-client limits}.
+ * Between measurements, the ledger uses an estimate for each {@link PausedTransfer}.
  */
 public final class MemoryLedger {
     /**
-     * When an event loop closes connections to free memory, it frees an extra sixteenth of its budget, called a step.
-     * Without this margin, the next connection would exceed the budget again and trigger another expensive recount.
+     * The divisor for the eviction margin. When a loop closes connections, it frees an extra 1/16 of its budget.
+     * Without this margin, the very next connection would trigger another expensive audit.
      */
     private static final int STEPS = 16;
 
     /**
-     * When total memory use exceeds the budget by more than an eighth, even event loops that are within their own part
-     * of the budget close connections. A smaller excess is left to the loops that caused it.
+     * The divisor that defines a severe overrun: more than 1/8 above the total budget. In a severe overrun, even event
+     * loops that are within their own budgets close connections.
      */
     private static final int OVERDRAFT_PART = 8;
 
     /**
-     * Once this fraction of the memory budget is in use, the loop starts tracking which connections are stalled, so
-     * that it can close those first. Tracking is off until then because it uses memory itself.
+     * Memory utilization at which the loop starts tracking stalled connections. Stalled connections are closed first
+     * when memory runs out. Tracking costs memory, so it stays off below this threshold.
      */
     private static final double OBSERVED_FROM = 0.5;
 
     /**
-     * Buffer utilization above which memory counts as scarce. The loop then reads smaller pieces and pauses as soon as
-     * a client stops accepting data. This costs CPU time, but cuts the memory of each additional slow client to less
-     * than a tenth.
+     * Buffer utilization at which the event loop starts saving memory. The loop then reads smaller chunks, and pauses
+     * reading as soon as a client falls behind. This costs CPU time, but cuts the memory per slow client by over 90%.
      */
     private static final double SCARCE_FROM = 0.4;
 
@@ -87,7 +84,7 @@ public final class MemoryLedger {
     private long passedBytes;
     private long maxPassedBytes;
 
-    /** This loop must recount its memory when the total size of unpooled direct buffers exceeds this value. */
+    /** The total size of unpooled direct buffers that triggers this loop's next memory audit. */
     private long maxAllocatedBytes;
 
     private boolean scarce;
@@ -127,16 +124,16 @@ public final class MemoryLedger {
     }
 
     /**
-     * Counts data passed to a native library, whose memory the allocator cannot see. Once enough data has been passed,
-     * the next budget check recounts the memory of all connections. This method itself never closes a connection.
+     * Records bytes passed to a native library. The library's allocations are invisible to the allocator, so a large
+     * total triggers an audit at the next budget check. This method never closes a connection.
      */
     public void passedToLibrary(int bytes) {
         passedBytes += bytes;
     }
 
     /**
-     * Returns how many times this loop has recounted the memory of its connections. When the number changes, a caller
-     * knows that its earlier estimates have been replaced by measurements.
+     * Returns the number of audits so far. Each audit measures the memory of all connections and discards the estimates
+     * that callers reported earlier.
      */
     public int audits() {
         return audits;
@@ -179,15 +176,15 @@ public final class MemoryLedger {
     }
 
     /**
-     * Returns whether a {@linkplain ClientAddresses#clientKey client} recently had requests aborted to free memory. Its
-     * new requests are throttled, because they would probably be aborted too.
+     * Returns whether a {@linkplain ClientAddresses#clientKey client} is throttled. A client is throttled for a while
+     * after the proxy has aborted its requests to free memory.
      */
     public boolean isThrottled(long client) {
         return throttled.contains(client);
     }
 
     /**
-     * Schedules a recount of this loop's memory, which closes connections if the budget is exceeded. May be called from
+     * Schedules a memory audit on this loop. The audit closes connections if the budget is exceeded. May be called from
      * any thread.
      */
     void auditSoon() {
@@ -203,14 +200,15 @@ public final class MemoryLedger {
         }
     }
 
-    /** Returns whether the periodic memory checks can stop, because no temporary restriction remains to be lifted. */
+    /**
+     * Returns whether the periodic memory checks can be suspended. The checks are needed as long as memory is scarce or
+     * any client is restricted.
+     */
     boolean isAtRest() {
         return !scarce && throttled.isEmpty() && shares.isAtRest();
     }
 
-    /**
-     * Returns whether buffer memory is scarce, so that each additional slow client should hold as little as possible.
-     */
+    /** Returns whether buffer memory is scarce. If so, buffer as little data as possible for each new slow client. */
     boolean isScarce() {
         return scarce;
     }
@@ -268,7 +266,7 @@ public final class MemoryLedger {
         return (long) (SCARCE_FROM * budget.limit(Area.BUFFERS));
     }
 
-    /** Stops tracking a connection that was removed from the sweep. */
+    /** Stops tracking a connection, so that it is no longer a candidate for eviction. */
     void forget(Sweepable holder) {
         order.forget(holder);
     }
@@ -310,8 +308,8 @@ public final class MemoryLedger {
         long own = booked[area.ordinal()];
         long owed = Math.min(excess, own - budget.share(area));
         if (excess > budget.limit(area) / OVERDRAFT_PART) {
-            // Total usage is well over the limit. Free some memory here even if this loop is within its part of the
-            // budget, because the loop that uses the most may not be getting CPU time.
+            // Total usage is far over the limit, perhaps because another event loop is too busy to free its memory.
+            // Free some memory here, even if this loop is within budget.
             owed = Math.max(owed, Math.min(step(area), own - 4 * step(area)));
         }
         if (owed <= 0) {
@@ -361,8 +359,8 @@ public final class MemoryLedger {
     }
 
     /**
-     * Makes the kernel discard unsent data when the holder's sockets are closed. By default, the kernel keeps that
-     * data.
+     * Configures a connection's client and endpoint sockets to discard unsent data on close. Otherwise the data would
+     * keep using kernel memory.
      */
     private static void discardOnClose(Sweepable holder) {
         LingeringClose.discardOnClose(Objects.requireNonNull(holder.clientChannel()));
@@ -425,8 +423,8 @@ public final class MemoryLedger {
         }
 
         /**
-         * Runs the postponed memory checks after the other handlers have processed this event. The order matters
-         * because those handlers flush their output, which may pause a transfer and add another check.
+         * Passes the event to the other handlers, and then runs the postponed memory checks. The order matters, because
+         * a handler may postpone another check while flushing.
          */
         @Override
         public void channelReadComplete(ChannelHandlerContext ctx) {

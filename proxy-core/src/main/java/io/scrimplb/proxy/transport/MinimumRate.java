@@ -3,17 +3,15 @@ package io.scrimplb.proxy.transport;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Detects a client that transfers data too slowly. The client has a byte credit that grows with each transferred byte,
- * and shrinks at the minimum rate while the proxy waits for the client. A complete pause never counts as too slow,
- * because the idle timeout handles that case. Times are {@link System#nanoTime()} values. Not thread-safe.
+ * Detects a client that transfers data too slowly. The client earns credit for each byte it transfers, and steadily
+ * loses credit while the proxy is waiting. A client that stops completely is left to the idle timeout.
+ *
+ * <p>Times are {@link System#nanoTime()} values. Not thread-safe.
  */
 public final class MinimumRate {
     private static final double NANOS_PER_SECOND = 1e9;
 
-    /**
-     * At most this much time is counted against the client between two checks. A longer gap means that the proxy itself
-     * was paused, which is not the client's fault.
-     */
+    /** Maximum time counted between two checks. This keeps a pause of the proxy from making the client look slow. */
     private static final long LONGEST_STEP_NANOS = 4 * TimeUnit.MILLISECONDS.toNanos(Loop.SWEEP_MILLIS);
 
     private double credit;
@@ -33,11 +31,12 @@ public final class MinimumRate {
     }
 
     /**
-     * Returns whether the client has used up its credit. Called on each sweep while the proxy waits for the client.
+     * Returns whether the client has fallen too far behind the minimum rate. Called periodically while the proxy waits
+     * for the client.
      *
      * @param bytes the total number of bytes transferred
-     * @param perSecond the minimum rate
-     * @param graceNanos how long the full credit lasts without any transfer
+     * @param perSecond the minimum rate in bytes per second
+     * @param graceNanos how far the client may fall behind, expressed as transfer time at the minimum rate
      */
     public boolean isTooSlow(long bytes, long perSecond, long graceNanos, long nowNanos) {
         long moved = bytes - seenBytes;

@@ -17,31 +17,30 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Wraps Netty's epoll handler to save system calls and work around bugs. Netty adds each new channel to the epoll set
- * and modifies the entry as soon as the channel starts to read or connect. This class instead adds the channel once,
- * before the next wait, with its final event mask.
+ * Wraps Netty's epoll handler to save system calls and to work around two bugs.
  *
- * <p>It also works around two bugs in Netty 4.2.21 that lose connections:
+ * <p>Netty calls epoll_ctl twice for a new channel: once to add it and once to set its event mask. This class combines
+ * the two calls.
+ *
+ * <p>Both bugs lose connections in Netty 4.2.21:
+ *
  * <ul>
- * <li>A channel with an empty event mask is removed from the epoll set (netty/netty#16689), but Netty still treats it
- * as registered. This happens, for example, after a half-close while reading is paused. The next epoll_ctl then fails
- * with ENOENT. This class registers the channel again.
- * <li>Events are reported by file descriptor. If a channel closes with an event pending, a new channel may reuse the
- * descriptor and receive that event. It then reads before it has connected, and fails with ENOTCONN. This class
- * withholds events from a new channel until the next wait. No event is lost, because epoll is level-triggered.
+ * <li>Netty removes a channel from the epoll set when its event mask becomes empty, but forgets that it did
+ * (netty/netty#16689). The next epoll_ctl fails with ENOENT. The workaround is to register the channel again.
+ * <li>A new channel can reuse a closed channel's file descriptor and receive its pending event. The new channel then
+ * fails with ENOTCONN. The workaround is to ignore its events until the next epoll_wait. This is safe because epoll is
+ * level-triggered.
  * </ul>
  */
 final class PatchedEpoll implements IoHandler {
     private static final Logger log = LoggerFactory.getLogger(PatchedEpoll.class);
 
     /**
-     * Once this many channels have been opened in one loop iteration, further input events are deferred to the next
-     * iteration.
+     * Maximum number of new channels per loop iteration. At the limit, input events are deferred to the next iteration.
+     * Output events are still handled, so that connects do not time out.
      *
-     * <p>This bounds memory. One HTTP/2 read can open and close hundreds of endpoint connections, and none of them is
-     * freed until the end of the iteration.
-     *
-     * <p>Output events are never deferred. They also signal a completed connect, which could otherwise time out.
+     * <p>The limit bounds memory use. One HTTP/2 read can open and close hundreds of endpoint connections, and their
+     * memory is freed only at the end of the iteration.
      */
     static final int MAX_NEW_CHANNELS = 256;
 
@@ -54,8 +53,8 @@ final class PatchedEpoll implements IoHandler {
     private @Nullable Registration waiting;
 
     /**
-     * A counter that is incremented before and after each batch of epoll events. It identifies channels that were
-     * created during the current batch, which must not receive its events.
+     * A counter that is incremented before and after each batch of epoll events. If a channel is created during a
+     * batch, it must not receive that batch's events.
      */
     private long phase;
 
@@ -121,8 +120,8 @@ final class PatchedEpoll implements IoHandler {
     }
 
     /**
-     * Intercepts calls between epoll and a channel in both directions. It implements both interfaces to save an object
-     * per connection.
+     * Sits between epoll and a channel, and intercepts their calls to each other. One object plays both roles, to save
+     * memory.
      */
     private final class Registration implements IoRegistration, EpollIoHandle {
         private final EpollIoHandle channel;

@@ -6,17 +6,16 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts a paused transfer against its client's memory limit. When a client cannot keep up, the proxy pauses reading
- * from the endpoint, and the remaining data piles up in socket buffers. If this takes the client over the {@linkplain
- * MemoryBudget#maxPausedBytes limit}, the connection is closed after the current event.
+ * Charges a slow client for the data that piles up in socket buffers while its transfer is paused. If the client
+ * exceeds its {@linkplain MemoryBudget#maxPausedBytes limit}, the connection is closed after the current event.
  *
- * <p>The buffered amount is estimated, so that it counts immediately. Actual measurements happen only four times a
- * second, and exempt clients that keep reading.
+ * <p>The charge is an estimate, because socket buffers are measured only four times a second. A client is exempt if the
+ * measurements show that it is still reading.
  *
- * <p>A transfer of unknown length, such as an event stream, is counted only once its data really piles up. On a busy
- * HTTP/2 connection, all streams pause together, even those with nothing to send.
+ * <p>A transfer of unknown length is charged only once data actually piles up. It might be an idle event stream that
+ * was paused only because its HTTP/2 connection is busy.
  *
- * <p>Each instance belongs to one exchange or relay, is reusable, and runs on the event loop.
+ * <p>Each exchange or relay has its own reusable instance, which runs on the event loop.
  */
 public final class PausedTransfer {
     /**
@@ -26,15 +25,12 @@ public final class PausedTransfer {
      */
     private static final int FULL_BYTES = 1408 * 1024;
 
-    /**
-     * The estimated memory use of a paused transfer whose socket buffers were enlarged while it was running fast; see
-     * {@link ReceiveWindow}.
-     */
+    /** The estimated memory use of a paused transfer if {@link ReceiveWindow} has enlarged the socket buffer. */
     private static final int WIDE_BYTES = 2 * FULL_BYTES;
 
     /**
-     * How long to wait before checking again whether data is piling up behind a paused transfer. The delay doubles
-     * after each check, up to the sweep interval.
+     * The initial delay between checks of a paused transfer's backlog. The delay doubles each time, up to the event
+     * loop's sweep interval.
      */
     private static final long FIRST_CHECK_MILLIS = 10;
 
@@ -44,8 +40,8 @@ public final class PausedTransfer {
     private @Nullable Sweepable holder;
 
     /**
-     * The next scheduled check of whether data is piling up, or null if there is none. While a check is pending, the
-     * transfer does not count against the client's memory limit.
+     * The next scheduled check of the backlog, or null. While a check is pending, the transfer does not count against
+     * the client's memory limit.
      */
     private @Nullable Future<?> nextCheck;
 
@@ -57,9 +53,8 @@ public final class PausedTransfer {
     }
 
     /**
-     * Starts counting a paused transfer against its client's memory limit. Does nothing if the transfer is already
-     * paused, or if the connection comes from a trusted proxy. If the limit is exceeded, the connection is closed later
-     * and not during this call.
+     * Starts counting a paused transfer against its client's memory limit. If the limit is exceeded, the connection is
+     * closed asynchronously. Does nothing for a trusted proxy, or if the transfer is already paused.
      *
      * @param remainingBytes the bytes that the endpoint still has to send, or 0 if unknown
      */
@@ -124,14 +119,11 @@ public final class PausedTransfer {
     }
 
     /**
-     * Ends a paused transfer whose client has disconnected.
+     * Ends a paused transfer because the client has disconnected.
      *
-     * <p>The buffered bytes keep counting towards the client's {@linkplain MemoryBudget#CLIENT_CEILING_BYTES hard
-     * memory limit} until the next periodic measurement. Otherwise a client could evade that limit by reconnecting
-     * before each measurement.
-     *
-     * <p>This penalty is skipped if the connection has transferred at least as much as it leaves buffered, which shows
-     * that the client was really reading.
+     * <p>The unread bytes stay charged to the client until the next memory measurement. Otherwise a client could evade
+     * its {@linkplain MemoryBudget#CLIENT_CEILING_BYTES hard limit} by reconnecting often. There is no charge if the
+     * client transferred at least as much as it left unread.
      */
     public void abandon() {
         long heldBytes = Math.min(bytes, KernelBacklog.APPLICATION_BYTES);

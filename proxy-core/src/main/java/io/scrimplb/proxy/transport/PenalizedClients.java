@@ -5,9 +5,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The {@linkplain ClientAddresses#clientKey clients} that have exceeded a memory limit within the last five seconds.
- * Their new requests are refused or throttled, because they could otherwise immediately replace the connections that
- * the proxy has just closed. Times are {@link System#nanoTime()} values. Thread-safe.
+ * The {@linkplain ClientAddresses#clientKey clients} that exceeded a memory limit in the last five seconds. Their new
+ * requests are refused or throttled, so that they cannot immediately use up the memory again. Times are {@link
+ * System#nanoTime()} values. Thread-safe.
  */
 final class PenalizedClients {
     /** Maximum number of clients. When the list is full, a new client replaces an arbitrary entry. */

@@ -29,10 +29,10 @@ import jdk.net.ExtendedSocketOptions;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds out whether a program is listening at a TCP address. Callers decide when to probe and what a result means to them.
+ * Tests whether a program is listening at a TCP address. Thread-safe.
  *
- * <p>{@link #probe} takes the same path as a request of a running proxy, which may lead through a tunnel. {@link #probeAll} blocks and needs
- * no event loop, so commands and backends can use it too. This class is thread-safe.
+ * <p>In a running proxy, use {@link #probe}. It connects the same way as a real request, through a tunnel if necessary.
+ * In CLI commands and on backends, use {@link #probeAll}, which blocks and needs no event loop.
  */
 public final class Prober {
     /** Maximum number of concurrent connection attempts in {@code probeAll}. */
@@ -42,7 +42,10 @@ public final class Prober {
     public enum Result {
         LISTENING("answers"),
         REFUSED("refuses connections"),
-        /** Nothing came back. The usual causes are a firewall, a machine that is off, and a full backlog. */
+        /**
+         * There was no response. Typically, a firewall dropped the packets, the machine is off, or its listen backlog
+         * is full.
+         */
         TIMED_OUT("does not answer"),
         /** This machine or a router on the path has no route to the address. */
         UNREACHABLE("cannot be reached"),
@@ -103,12 +106,12 @@ public final class Prober {
     }
 
     /**
-     * Checks in the background whether an endpoint accepts connections.
+     * Tests in the background whether an endpoint accepts connections.
      *
-     * <p>A success also completes all pending probes of that endpoint as successful. Otherwise, a probe that began
-     * during an outage could report a failure after the host has recovered.
+     * <p>When one probe succeeds, all pending probes of the same endpoint succeed too. This keeps an older probe from
+     * reporting a failure after the endpoint has recovered.
      *
-     * @param answer receives the result on an event loop, so it must not block; not called if the proxy has been closed
+     * @param answer receives the result on an event loop and must not block. Not called if the proxy has been closed
      */
     public void probe(InetSocketAddress endpoint, Duration timeout, Consumer<Result> answer) {
         try {
@@ -142,16 +145,15 @@ public final class Prober {
     }
 
     /**
-     * Tries to connect to all addresses. This blocks for at most {@code limit}, or for a multiple of it if more than
-     * {@value #PARALLEL} addresses do not respond. If the thread is interrupted, the method returns at once and reports
-     * the remaining addresses as timed out.
+     * Tries to connect to all addresses, in batches of {@value #PARALLEL}. Each batch blocks for at most {@code limit}.
+     * An interrupt ends the call at once, and the remaining addresses are reported as timed out.
      *
-     * <p>On Linux, each connection is reset before its handshake is complete, so the listening program never sees it.
-     * The program logs nothing, and a database counts no aborted connection.
+     * <p>On Linux, each connection is reset before its handshake completes. The listening program therefore does not
+     * see, log or count the connection.
      *
-     * @param limit the timeout for each connection. Use more than 1 s, because a lost packet is retransmitted only
-     *     after that time
-     * @return a result for each address, in the order of the addresses
+     * @param limit the timeout for each connection. Allow more than 1 s, which is how long TCP waits to resend a lost
+     *     packet
+     * @return a result for each address, in the same order
      */
     public static Map<InetSocketAddress, Result> probeAll(Collection<InetSocketAddress> addresses, Duration limit) {
         Map<InetSocketAddress, Result> results = new LinkedHashMap<>();
@@ -165,8 +167,7 @@ public final class Prober {
                 await(selector, limit, results);
             }
         } catch (IOException noSelector) {
-            // Report a local failure for the remaining addresses. The likely cause is too many open files, which
-            // another check warns about.
+            // The process has probably run out of file descriptors, so the remaining addresses cannot be probed.
             waiting.forEach(address -> results.put(address, Result.LOCAL_FAILURE));
         }
         return results;
@@ -178,8 +179,8 @@ public final class Prober {
             channel = SocketChannel.open();
             channel.configureBlocking(false);
             if (channel.supportedOptions().contains(ExtendedSocketOptions.TCP_QUICKACK)) {
-                // Hide the probe from the listening program by never completing the handshake. The first option delays
-                // the final ACK by 200 ms, and the second makes close() send a reset in the meantime.
+                // Abort the TCP handshake, so that the listening program never sees the probe. Disabling TCP_QUICKACK
+                // delays the final ACK by 200 ms. With SO_LINGER at 0, close() resets the connection during that delay.
                 channel.setOption(ExtendedSocketOptions.TCP_QUICKACK, false);
                 channel.setOption(StandardSocketOptions.SO_LINGER, 0);
             }

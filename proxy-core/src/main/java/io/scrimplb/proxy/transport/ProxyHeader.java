@@ -10,12 +10,12 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A header of HAProxy's PROXY protocol, with which a proxy identifies its client at the start of a connection
- * (haproxy.org, "The PROXY protocol, versions 1 and 2", 2020/03/05).
+ * A PROXY protocol header. A proxy sends it at the start of a connection to pass on the client's address. See
+ * haproxy.org, "The PROXY protocol, versions 1 and 2", 2020/03/05.
  *
  * @param client the client's address, or null if not given
  * @param destination the address that the client connected to, or null if not given
- * @param relayed false if the sender connects on its own behalf (LOCAL), in which case the socket's addresses apply
+ * @param relayed false for the LOCAL command, which means that the sender itself is the client
  */
 public record ProxyHeader(
         @Nullable InetSocketAddress client, @Nullable InetSocketAddress destination, boolean relayed) {
@@ -31,9 +31,7 @@ public record ProxyHeader(
     /** The prefix of a version 2 header. */
     static final String V2_SIGNATURE = "\r\n\r\n\0\r\nQUIT\n";
 
-    /**
-     * Size of the fixed part of a version 2 header: signature, version and command, family and protocol, and length.
-     */
+    /** Size of the fixed part of a version 2 header, from the signature through the length field. */
     static final int V2_FIXED_BYTES = 16;
 
     private static final String V1_UNKNOWN = "PROXY UNKNOWN\r\n";
@@ -107,8 +105,10 @@ public record ProxyHeader(
     }
 
     /**
-     * Returns the bytes of an address for the header. Both addresses in a header must have the same family, so unless
-     * {@code four} is true, an IPv4 address is mapped to IPv6 (RFC 4291, 2.5.5.2).
+     * Returns the bytes of an address for the header.
+     *
+     * @param four whether the header uses IPv4. In an IPv6 header, an IPv4 address is mapped to IPv6 (RFC 4291,
+     *     2.5.5.2)
      */
     private static byte[] bytes(InetAddress address, boolean four) {
         byte[] bytes = address.getAddress();

@@ -48,7 +48,9 @@ public final class ProxyHeaderParser {
     private byte[] kept = NOTHING;
     private int count;
 
-    /** The length of the part of a version 2 header that is parsed rather than skipped, or 0 if it is not known yet. */
+    /**
+     * How many leading bytes of a version 2 header to parse, or 0 if not known yet. The remaining bytes are skipped.
+     */
     private int wanted;
 
     private int skipped;
@@ -88,7 +90,7 @@ public final class ProxyHeaderParser {
         return count > 0;
     }
 
-    /** Returns whether the complete signature has matched, so that the input must be a header. */
+    /** Returns true once the full PROXY protocol signature has been read. */
     public boolean certain() {
         return count > 0 && count >= prefix.length;
     }

@@ -7,8 +7,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Parses the line of PROXY protocol version 1, as strictly as section 2.1 of its specification. Netty's {@code HAProxyMessageDecoder}
- * is not used because it accepts signs, leading zeros, zones and brackets, and refuses port 0.
+ * Parses a version 1 PROXY header, strictly following section 2.1 of the specification. Netty's {@code
+ * HAProxyMessageDecoder} is unsuitable: it rejects port 0, and it accepts signs, leading zeros, zones and brackets.
  */
 final class ProxyHeaderV1Parser {
     private static final String UNKNOWN = ProxyHeader.V1_PREFIX + "UNKNOWN";

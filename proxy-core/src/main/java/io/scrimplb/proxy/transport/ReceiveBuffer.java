@@ -7,20 +7,22 @@ import io.netty.channel.DefaultMaxMessagesRecvByteBufAllocator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The shared buffer into which an event loop reads from all its sockets. Data is processed before the next read, so
- * reads need no allocation. If a handler retains the buffer, the loop must allocate a new buffer, so small amounts of
- * data should be copied instead. This works only with synchronous reads (epoll, NIO), and only on the loop's thread.
+ * The buffer that an event loop reuses for all socket reads, to avoid allocation. It works only with synchronous reads
+ * (epoll, NIO), and only on the loop's thread.
+ *
+ * <p>A handler that needs to keep a small amount of data should copy it. Retaining the buffer forces the loop to
+ * allocate a new one.
  */
 final class ReceiveBuffer extends DefaultMaxMessagesRecvByteBufAllocator {
-    /** Maximum buffer size. It is large enough for a low cost per byte, and small enough for the L2 cache. */
+    /** Maximum buffer size. Large reads are more efficient, but the buffer should fit in the CPU's L2 cache. */
     private static final int MOST_BYTES = 64 * 1024;
 
     /** Minimum buffer size, which is roughly one TLS record. */
     private static final int LEAST_BYTES = 16 * 1024;
 
     /**
-     * The number of slow clients to allow for when choosing the read size. Each of them may tie up one read's worth of
-     * direct memory.
+     * The assumed number of slow clients. The read size is chosen so that one buffer per slow client fits in direct
+     * memory.
      */
     private static final int SLOW_READERS = 1024;
 

@@ -13,36 +13,36 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sizes the kernel's receive buffer of a connection to an endpoint. That buffer fills up whenever the client is slower
- * than the endpoint. To save memory, the buffer starts small ("narrow"), and is enlarged ("wide") only after a client
- * has kept up with a long transfer. Runs on the channel's event loop.
+ * Adjusts the size of an endpoint socket's receive buffer. Runs on the channel's event loop.
+ *
+ * <p>The buffer fills up whenever the client is slower than the endpoint. To save kernel memory, the buffer starts
+ * small ("narrow"). It becomes large ("wide") only after the client has proved fast during a long transfer.
  */
 public final class ReceiveWindow extends ChannelInboundHandlerAdapter {
     /**
-     * Initial size of the receive buffer. The kernel doubles this value, which leaves room for the window that was
-     * advertised while connecting.
+     * Initial size of the receive buffer. The kernel doubles this value, so the buffer can hold the TCP window
+     * advertised in the handshake.
      */
     private static final int NARROW_BYTES = 32 * 1024;
 
     /**
-     * How many bytes a client must read without stalling before the proxy enlarges its receive buffer for a nearby
-     * endpoint. The threshold is high because, with a short round trip, a small buffer only costs extra system calls.
+     * How many bytes a client must read without stalling before the receive buffer grows. Applies to low-latency
+     * endpoints, where a small buffer does little harm.
      */
     private static final int NEAR_PROOF_BYTES = 512 * 1024;
 
     /**
-     * How many bytes a client must read without stalling before the proxy enlarges its receive buffer for a distant
-     * endpoint. The threshold is low because a small buffer slows such a transfer: only one buffer of data can arrive
-     * per round trip.
+     * How many bytes a client must read without stalling before the receive buffer grows. Applies to high-latency
+     * endpoints, where a small buffer severely limits throughput.
      */
     private static final int DISTANT_PROOF_BYTES = 48 * 1024;
 
     private static final long DISTANT_MICROS = 1_000;
 
-    /** A client that pauses the transfer for longer than this is not keeping up. */
+    /** How long a client may stall a transfer before the client is considered slow. */
     private static final long MAX_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    /** A client that has sent this much at once is uploading. */
+    /** A read of this size or larger indicates that the client has started an upload. */
     private static final int UPLOAD_READ_BYTES = 16 * 1024;
 
     private static final AttributeKey<Boolean> UPLOADS = AttributeKey.valueOf(ReceiveWindow.class, "uploads");
@@ -68,8 +68,8 @@ public final class ReceiveWindow extends ChannelInboundHandlerAdapter {
     }
 
     /**
-     * Prepares a socket to an endpoint before it connects. With NIO, the receive buffer cannot grow later, so it gets
-     * its full size from the start.
+     * Sets up the receive buffer of an endpoint socket. Call before connecting. With NIO, the buffer cannot grow later,
+     * so it starts at full size.
      */
     static void install(Loop loop, Channel socket) {
         if (KernelSocket.isAvailable(socket)) {
@@ -85,8 +85,8 @@ public final class ReceiveWindow extends ChannelInboundHandlerAdapter {
     }
 
     /**
-     * Returns whether the channel's receive buffer is still small and may grow. If so, the caller must not use
-     * splice(2). Spliced data would bypass this handler, which counts bytes to decide when to enlarge the buffer.
+     * Returns whether the channel's receive buffer has yet to be enlarged. Until then, callers must not use splice(2),
+     * because this handler needs to count the received bytes.
      */
     static boolean isNarrow(Channel channel) {
         ReceiveWindow window = of(channel);
@@ -94,9 +94,9 @@ public final class ReceiveWindow extends ChannelInboundHandlerAdapter {
     }
 
     /**
-     * Caps the receive buffer of a nearby client's socket when the client starts an upload. The kernel would otherwise
-     * grow the buffer to many megabytes, and it would fill up whenever the application pauses. Only a distant client
-     * needs a buffer that large.
+     * Limits the receive buffer when a low-latency client starts an upload. The kernel would otherwise grow the buffer
+     * to many megabytes, which only high-latency clients need. All that memory would fill up whenever the application
+     * stops reading.
      */
     static void limitUpload(Channel client, int readBytes) {
         if (readBytes >= UPLOAD_READ_BYTES && !client.hasAttr(UPLOADS)) {
@@ -117,7 +117,7 @@ public final class ReceiveWindow extends ChannelInboundHandlerAdapter {
         return window != null && window.wide;
     }
 
-    /** Records how many bytes of the current transfer remain when reading pauses. */
+    /** Records how many bytes are left to transfer. Called when reading pauses. */
     public void expect(long bytes) {
         expectedBytes = bytes;
     }
@@ -141,11 +141,12 @@ public final class ReceiveWindow extends ChannelInboundHandlerAdapter {
     }
 
     /**
-     * Shrinks the receive buffer to its initial size, unless the endpoint is nearby. Returns whether the buffer is now
-     * small.
+     * Shrinks the receive buffer to its initial size, but only on a high-latency connection.
      *
-     * <p>Shrinking does not retract the large TCP window that was already advertised. A nearby endpoint would send that
-     * much at once and overflow the smaller buffer. The retransmissions would cost more than opening a new connection.
+     * <p>The endpoint may still use the large TCP window that we advertised earlier. With low latency, the endpoint
+     * could overflow a small buffer. The retransmissions would then cost more than opening a new connection.
+     *
+     * @return whether the buffer is now small
      */
     public boolean narrow(Channel socket) {
         if (isDistant(socket)) {
@@ -156,15 +157,15 @@ public final class ReceiveWindow extends ChannelInboundHandlerAdapter {
     }
 
     /**
-     * Shrinks the receive buffer after connecting. If it were shrunk before connecting, the kernel would choose a TCP
-     * window scale that prevents enlarging the buffer later.
+     * Shrinks the receive buffer once connected. The kernel derives the TCP window scale from the buffer size while
+     * connecting, so shrinking earlier would limit the window permanently.
      */
     @Override
     public void channelActive(ChannelHandlerContext ctx) {
         Channel socket = ctx.channel();
         try {
-            // Keep the buffer large enough for the TCP window that the kernel has already advertised, which is half the
-            // default buffer size. Query that size, because an administrator may have raised it.
+            // While connecting, the kernel advertised a TCP window of half the default buffer size. The buffer must
+            // stay large enough for that window. The default is configurable, so read it from the socket.
             int announcedBytes = socket.config().getOption(ChannelOption.SO_RCVBUF) / 2;
             resize(socket, Math.min(EventLoops.RECEIVE_BUFFER_BYTES, Math.max(NARROW_BYTES, announcedBytes / 2)));
         } catch (ChannelException e) {
@@ -196,8 +197,8 @@ public final class ReceiveWindow extends ChannelInboundHandlerAdapter {
             keptUpBytes = 0;
         }
         paused = false;
-        // Enlarge the buffer if the client has kept up with enough data. The current read does not count yet, because
-        // the client has not received it.
+        // Enlarge the buffer once the client has received enough data without falling behind. Do not count readBytes
+        // yet, because those bytes have not reached the client.
         if (keptUpBytes >= NEAR_PROOF_BYTES || (keptUpBytes >= DISTANT_PROOF_BYTES && isDistant(socket))) {
             wide = true;
             widen(socket);

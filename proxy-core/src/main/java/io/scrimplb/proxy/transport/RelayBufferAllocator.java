@@ -8,15 +8,12 @@ import io.netty.util.UncheckedBooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Controls how an epoll channel of a relay reads. Netty asks for a buffer before each read, and this class uses that
- * call to let a {@link SplicedDirection} move its bytes first. For an ordinary read, it returns the event loop's shared
- * buffer where possible.
+ * A buffer allocator that doubles as a hook before each read from an epoll channel. While the relay is splicing, the
+ * hook runs the {@link SplicedDirection}. Otherwise, it just supplies a buffer, preferably the event loop's shared
+ * buffer.
  */
 final class RelayBufferAllocator implements RecvByteBufAllocator {
-    /**
-     * The buffer size for the ordinary read that follows each splice. It is small because that read normally finds no
-     * data, and serves only to detect the end of the input.
-     */
+    /** Each splice is followed by a normal read, just to detect the end of input. A small buffer is enough for that. */
     private static final int REST_BYTES = 512;
 
     private final EpollSocketChannel source;
@@ -82,8 +79,8 @@ final class RelayBufferAllocator implements RecvByteBufAllocator {
                     return alloc.directBuffer(REST_BYTES);
                 }
             }
-            // Use the loop's shared buffer only if the target can be written to right away. Otherwise the data would
-            // have to be copied out of that buffer to be queued.
+            // Use the event loop's shared buffer only if the data can be forwarded immediately. The shared buffer
+            // cannot be queued, so a delayed write would need a copy.
             return DirectSocket.canWrite(target) ? loop.sharedReadBuffer() : super.allocate(alloc);
         }
 

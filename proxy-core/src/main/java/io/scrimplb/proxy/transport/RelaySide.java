@@ -19,7 +19,10 @@ final class RelaySide extends ChannelInboundHandlerAdapter {
     /** Reads of at least this size count as bulk data. Smaller ones are cheaper to copy. */
     private static final int BULK_READ_BYTES = 16 * 1024;
 
-    /** The relay switches from copying to splice(2) once this many bytes have arrived in consecutive large reads. */
+    /**
+     * The amount of data that must arrive in consecutive large reads before the relay switches from copying to
+     * splice(2).
+     */
     private static final int SPLICE_AFTER_BYTES = 2 * ReceiveBuffer.BYTES;
 
     private final ByteRelay relay;
@@ -31,8 +34,8 @@ final class RelaySide extends ChannelInboundHandlerAdapter {
     private boolean unflushed;
 
     /**
-     * The opposite channel, for writing directly to its socket. Null if writes must go through Netty's pipeline, as
-     * with TLS.
+     * The destination channel, if data can be written directly to its socket. Null if writes must go through Netty's
+     * pipeline, for example for TLS.
      */
     private @Nullable EpollSocketChannel direct;
 

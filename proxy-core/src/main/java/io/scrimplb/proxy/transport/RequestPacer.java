@@ -11,111 +11,95 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Delays the requests of a client that is not reading its responses, or that starts very many requests at once. Each
- * unread response occupies up to a megabyte of socket buffers, and one packet can request a hundred responses.
+ * Delays the requests of a client that starts very many requests or does not read its responses. Each unread response
+ * can occupy a megabyte of socket buffers. Pacing keeps well-behaved clients below the hard memory limits, which {@link
+ * ClientShares} and {@link PausedTransfer} enforce.
  *
- * <p>Each client has {@link #SHARE} <em>slots</em> across all its connections, and new requests wait while all slots
- * are taken. A request holds a slot briefly after it starts, and again if its response turns out to be large. A long
- * poll therefore soon frees its slot. A second limit, {@link #BURST}, caps how many requests start in quick succession.
+ * <p>Each client has a fixed number of <em>slots</em> ({@link #SHARE}). A request occupies a slot briefly when it
+ * starts, and again if its response is large. When all slots are taken, new requests wait. {@link #BURST} also limits
+ * how quickly requests can start. A client that reads promptly is allowed to exceed both limits.
  *
- * <p>An HTTP/2 or HTTP/3 connection has {@linkplain #of its own pacer}. On such a connection, a request also holds a
- * slot while the client is not reading its response.
- *
- * <p>A client's HTTP/1.1 connections and TCP sessions on one event loop use a {@linkplain ClientShares#pacer shared
- * pacer}. Their unread responses do not keep their slots, so that slow downloads do not hold up a new connection.
- *
- * <p>A client that reads many responses promptly, such as a load test, earns extra requests that are exempt from both
- * limits.
- *
- * <p>Memory limits are enforced by {@link ClientShares} and {@link PausedTransfer}. Pacing only keeps well-behaved
- * clients from reaching them, and gives the proxy time to detect abusive clients.
+ * <p>Each HTTP/2 or HTTP/3 connection has {@linkplain #of its own pacer}. There, an unread response keeps its slot. A
+ * client's HTTP/1.1 and TCP connections {@linkplain ClientShares#pacer share one pacer} per event loop. There, slots
+ * always expire, so slow downloads cannot block new connections.
  *
  * <p>Confined to one event loop. Times are {@link System#nanoTime()} values.
  */
 public final class RequestPacer {
     /**
-     * The number of request slots per client. A request holds a slot while its response threatens to fill socket
-     * buffers, for example because the response is large. When all slots are taken, the client's new requests are
-     * queued.
+     * Number of request slots per client. A request occupies a slot while it might fill the socket buffers, for example
+     * during a large download. When all slots are taken, new requests are queued.
      *
-     * <p>Several users may share an address and must not lock each other out. A pacer that holds no slot may therefore
-     * exceed the limit by one request, provided that the client can receive the response.
+     * <p>As an exception, each pacer is guaranteed one slot for a client that is ready to read. This keeps users behind
+     * the same IP address from locking each other out.
      */
     private static final int SHARE = 12;
 
     /**
-     * The number of request slots per client, including a few that are reserved for requests that arrive alone rather
-     * than in a burst. Thanks to this reserve, a click on a link need not wait for all the images on the page.
+     * Number of request slots per client, including a reserve for requests outside a burst. The reserve lets a user
+     * follow a link while the page's images are still loading.
      */
     private static final int SHARE_WITH_RESERVE = 16;
 
     /**
-     * The number of request slots that a client gets when all its responses have stalled. The extra slots keep queued
-     * requests from waiting forever. A request may use one only if the client is ready to receive its response.
-     *
-     * <p>If the additional responses stall too, the client exceeds its kernel memory limit and the connection is
-     * closed.
+     * Number of request slots for a client whose responses have all stalled. The extra slots keep queued requests from
+     * waiting forever. They are used only for responses that the client is ready to receive.
      */
     private static final int SHARE_AT_STANDSTILL = 24;
 
     /**
-     * How long a newly started request holds one of its client's limited request slots. This spaces out a burst of
-     * requests, so that the proxy can notice large responses before it starts more. The same time applies when a
-     * blocked response resumes.
+     * How long a request occupies one of its client's slots after starting or resuming. This spaces out a burst of
+     * requests, which gives the proxy time to detect large responses.
      */
     private static final long MOMENT_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
     /**
-     * If no request has started or resumed for this long, the pacer lets a few more queued requests start. This avoids
-     * a deadlock with a client that waits for more response headers before it reads any body.
+     * Timeout after which a client without progress may start a few extra requests. This avoids a deadlock with clients
+     * that wait for several response headers before reading any body.
      *
-     * <p>This time has a second use. If a client is not ready to receive a response, its new request holds a request
-     * slot for this long.
+     * <p>Also used as the lifetime of a new request's slot if the client is not ready to read.
      */
     private static final long STANDSTILL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /**
-     * A response is treated as a large download if this many bytes of its body arrive at once. The pacer limits how
-     * many large downloads a client starts together, because they would fill kernel buffers if the client stopped
-     * reading.
+     * A response counts as a large download if a single piece of its body reaches this size. Large downloads can fill
+     * kernel buffers, so they are paced.
      */
     private static final int BULK_BYTES = 8 * 1024;
 
     /**
-     * How long a download is assumed to remain active after a large piece of its body has arrived. During this time it
-     * holds one of the client's limited request slots, so that the client cannot start many large downloads at once.
+     * How long a request keeps its slot after receiving a large chunk of the response. This limits the number of
+     * concurrent large downloads per client.
      */
     private static final long BULK_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
     /**
-     * The age after which a request is no longer treated as a large download, however much data arrives. A client that
-     * has kept up for so long is probably watching a stream, such as a camera feed, which should not delay its other
-     * requests.
+     * Maximum age at which a request can be classified as a large download. A longer-running response is probably a
+     * live stream, which should not delay the client's other requests.
      */
     private static final long YOUNG_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /**
-     * Maximum number of requests that may start within {@link #BURST_NANOS}, not counting those that have already
-     * finished. The value is low enough that a client stays below its hard memory limit even if it reads none of the
-     * responses.
+     * Maximum number of requests that a client may start per {@link #BURST_NANOS} window, not counting finished
+     * requests. This bounds memory use even if the client reads no responses.
      */
     private static final int BURST = 30;
 
     /**
-     * The time window for the {@code BURST} limit on new requests. Most applications begin to respond within this time,
-     * which shows the pacer whether the responses are large.
+     * The time window for the {@code BURST} limit. By the end of this window, most responses have begun, so the pacer
+     * knows whether they are large.
      */
     private static final long BURST_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     /**
-     * An HTTP/2 or HTTP/3 client is allowed one more concurrent request each time it has read this many responses
-     * without stalling. The number is high, so that the small files of a single page earn only a few extra requests.
+     * How many responses an HTTP/2 or HTTP/3 client must read promptly before its concurrency limit rises by one. Set
+     * high enough that a single page load has little effect.
      */
     private static final int RESPONSES_PER_REQUEST = 16;
 
     /**
-     * Each time an HTTP/1.1 or TCP client reads a response without stalling, this many of its next requests may start
-     * without delay. A load test can therefore double its concurrency with each round of responses.
+     * Credits that an HTTP/1.1 or TCP client earns by reading one response promptly. Each credit lets one request skip
+     * pacing, so a fast client can ramp up exponentially.
      */
     private static final int STARTS_PER_RESPONSE = 2;
 
@@ -129,8 +113,8 @@ public final class RequestPacer {
     private final AtomicInteger ofClient;
 
     /**
-     * True if this pacer belongs to one HTTP/2 or HTTP/3 connection, false if it serves all HTTP/1.1 connections and
-     * TCP sessions of a client.
+     * Whether this pacer serves a single HTTP/2 or HTTP/3 connection. Otherwise it is shared by one client's HTTP/1.1
+     * and TCP connections.
      */
     private final boolean multiplexed;
 
@@ -138,8 +122,8 @@ public final class RequestPacer {
     private final ArrayDeque<Ticket> queue = new ArrayDeque<>(0);
 
     /**
-     * The unfinished requests that started recently, oldest first. New requests wait once there are {@link #BURST} of
-     * them.
+     * The unfinished requests that started recently, oldest first. New requests wait when this list reaches the {@link
+     * #BURST} limit.
      */
     private final ArrayDeque<Ticket> recent = new ArrayDeque<>(0);
 
@@ -162,8 +146,8 @@ public final class RequestPacer {
     }
 
     /**
-     * Creates the pacer for an HTTP/2 or HTTP/3 connection. Returns null if the peer carries many clients, such as a
-     * trusted proxy.
+     * Creates the pacer for an HTTP/2 or HTTP/3 connection. Returns null if many clients share the connection, as they
+     * do behind a trusted proxy.
      */
     public static @Nullable RequestPacer of(Loop loop, Channel connection) {
         return ClientAddresses.isShared(connection)
@@ -172,8 +156,8 @@ public final class RequestPacer {
     }
 
     /**
-     * Returns whether this pacer is unused and can be discarded. A pacer is kept for a second after it starts a
-     * request, because it is needed again if the response turns out to be large.
+     * Returns whether this pacer can be discarded. A pacer is kept for one second after its last activity, in case a
+     * recent request gets a large response.
      */
     boolean isIdle(long nowNanos) {
         return queue.isEmpty() && counted.isEmpty() && nowNanos - movedNanos >= YOUNG_NANOS;
@@ -274,11 +258,7 @@ public final class RequestPacer {
         return false;
     }
 
-    /**
-     * Schedules another attempt to start queued requests. A newly started request frees its slot after a few
-     * milliseconds, but no I/O event signals this. Without a timer, the next request could stay queued until the next
-     * sweep.
-     */
+    /** Sets a timer for starting queued requests. A timer is needed because slots expire without any I/O event. */
     private void setTimer() {
         if (!timerSet && hasNewRequest()) {
             timerSet = true;
@@ -322,8 +302,8 @@ public final class RequestPacer {
          * Creates a ticket.
          *
          * @param takesData returns whether the client is ready to receive a response
-         * @param start starts the request when it leaves the {@linkplain #enqueue queue}. It is called while other
-         *     requests are being processed, so it must only schedule a task
+         * @param start called when a {@linkplain #enqueue queued} request may start. This callback runs in the middle
+         *     of processing other requests, so it must only schedule a task
          */
         public Ticket(BooleanSupplier takesData, Runnable start) {
             this.takesData = takesData;
@@ -372,8 +352,7 @@ public final class RequestPacer {
             if (pacer != null && bytes >= BULK_BYTES && pacer.loop.now() - startNanos < YOUNG_NANOS) {
                 untilNanos = pacer.loop.now() + BULK_NANOS;
                 if (!counts && !earned) {
-                    // The request gave up its slot while it waited for the endpoint. Take a slot again, because the
-                    // response has turned out to be large.
+                    // The response has turned out to be large, so count the request against the client's limit again.
                     pacer.count(this);
                 }
             }

@@ -9,20 +9,21 @@ import io.netty.channel.epoll.EpollSocketChannel;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Coalesces an event loop's writes to a channel, so that a head and the start of its body are sent in one system call.
- * It holds data for one channel at a time, and callers must flush before the loop iteration ends.
+ * Combines small writes, such as a message head and a short body, into one system call. The buffer holds data for one
+ * channel at a time. It is confined to one event loop and must be flushed before the loop iteration ends.
  *
- * <p>With epoll, data is written directly to the socket. Any remainder, and all data with other socket APIs, goes
- * through the channel. TLS channels use a separate instance, from which the engine encrypts without an extra copy.
- * Confined to the event loop.
+ * <p>With epoll, writes bypass Netty where possible and go directly to the socket.
+ *
+ * <p>TLS channels use a second {@code SendBuffer}. The TLS engine encrypts straight from that buffer, without an extra
+ * copy.
  */
 public final class SendBuffer {
-    /** Buffer size, enough for the largest head under the default limits plus a short body. */
+    /** The buffer size. Under the default limits, any message head fits, with room left for a short body. */
     private static final int BYTES = 64 * 1024;
 
     /**
-     * Data up to this size is copied, which is cheaper than a second write. Copying also stops a slow reader from
-     * retaining the much larger read buffer.
+     * Data up to this size is copied into the send buffer. Copying is cheaper than a second system call. It also frees
+     * the large source buffer at once, even if the receiver is slow.
      */
     private static final int COPIED_BYTES = 16 * 1024;
 
@@ -46,7 +47,10 @@ public final class SendBuffer {
         }
     }
 
-    /** Adds a buffer and takes ownership of it. Large data is sent immediately, after what was added before. */
+    /**
+     * Appends {@code bytes} to the channel's output and takes ownership of the buffer. A large buffer triggers an
+     * immediate flush.
+     */
     public void put(Channel to, ByteBuf bytes) {
         int length = bytes.readableBytes();
         if (length <= COPIED_BYTES) {
@@ -68,8 +72,8 @@ public final class SendBuffer {
         if (left == 0) {
             bytes.release();
         } else if (!TightAllocator.isTight(left, Math.max(ReceiveBuffer.BYTES, wholeCapacity(bytes)))) {
-            // Queue a copy of the unsent bytes. Queueing the original would keep a much larger buffer in memory, while
-            // only the unsent bytes would count against the channel's write limit.
+            // Copy the few unsent bytes, so that their large buffer can be freed. The channel's write limit counts only
+            // the unsent bytes, not the buffer's full size.
             try {
                 write(to, copy(to, bytes));
             } finally {
@@ -82,7 +86,7 @@ public final class SendBuffer {
         }
     }
 
-    /** Returns the capacity of the underlying buffer, all of which a slice retains. */
+    /** Returns how much memory a buffer retains. For a slice, this is the capacity of the underlying buffer. */
     private static int wholeCapacity(ByteBuf bytes) {
         ByteBuf whole = bytes.unwrap();
         return whole == null ? bytes.capacity() : wholeCapacity(whole);
@@ -152,8 +156,8 @@ public final class SendBuffer {
         try {
             return to.alloc().directBuffer(bytes.readableBytes()).writeBytes(bytes);
         } catch (OutOfMemoryError e) {
-            // Clear the bytes, so that they are not sent to the next channel that uses the shared buffer. Reset this
-            // channel, because its data would now have a gap.
+            // The buffer is shared, so discard its bytes before another channel sends them. This channel has now lost
+            // data and must be reset.
             bytes.clear();
             LingeringClose.reset(to);
             throw e;
@@ -161,12 +165,12 @@ public final class SendBuffer {
     }
 
     /**
-     * Writes the buffer's content to a TLS channel, followed by the data in {@code behind}.
+     * Writes the buffer's content to a TLS channel.
      *
-     * <p>Encryption normally finishes during this call, so the buffer can be reused. The buffer is replaced if the TLS
-     * handler still needs it, or if other handlers have started a new one in the meantime.
+     * <p>Encryption normally finishes during this call, so the buffer can be reused. The buffer is given up if the TLS
+     * handler still needs it, or if a reentrant call has allocated a replacement.
      *
-     * @param behind additional data, of which the channel takes ownership
+     * @param behind data to write after the buffer's content. Ownership passes to the channel
      */
     private void encrypt(Channel to, ByteBuf behind) {
         ByteBuf held = buffer;
@@ -208,7 +212,7 @@ public final class SendBuffer {
         }
     }
 
-    /** Returns the number of bytes in the channel's write queue, or -1 if it is closed. */
+    /** Returns the number of bytes waiting to be written, or -1 if the channel is closed. */
     private static long pendingBytes(Channel channel) {
         ChannelOutboundBuffer waiting = channel.unsafe().outboundBuffer();
         return waiting == null ? -1 : waiting.totalPendingWriteBytes();

@@ -7,27 +7,26 @@ import io.netty.channel.epoll.EpollSocketChannel;
 import java.io.IOException;
 
 /**
- * The result of splicing part of a large body from one socket to another inside the kernel. Unlike {@link
- * SplicedDirection}, no pipe is retained. Data that the target does not accept immediately is read into a buffer, so
- * slow clients are handled in the normal way.
+ * The result of splicing part of a large body, which moves the data between two sockets inside the kernel. No data
+ * stays in the kernel pipe afterwards. Whatever the target socket does not accept immediately is read into an ordinary
+ * buffer.
  *
  * @param sent the number of bytes that the target accepted
- * @param rest the following bytes, possibly none, which the caller must forward and release
+ * @param rest the bytes that the target did not accept; may be empty. The caller must forward and release this buffer
  */
 public record SplicedBody(int sent, ByteBuf rest) {
 
     /**
-     * A body is spliced only if at least this many bytes remain. For less data, opening and closing a pipe costs more
-     * than copying.
+     * The minimum remaining body size for splicing. For less data, copying is cheaper than opening and closing a pipe.
      */
     private static final int LEAST_BYTES = 128 * 1024;
 
-    /** Bytes that one call may move before other channels of the loop get their turn. */
+    /** Maximum number of bytes spliced per call, so that other connections are not starved. */
     private static final int TURN_BYTES = 512 * 1024;
 
     /**
-     * Number of bytes spliced at a time. If a slow client does not accept them all, the rest must be buffered. This
-     * size ensures that splicing buffers no more than ordinary reads would.
+     * Number of bytes to splice at a time. Whatever a slow client does not accept must be buffered, so the size matches
+     * the normal write buffer limit.
      */
     private static final int PIECE_BYTES = EventLoops.WATER_MARK.high();
 
@@ -48,11 +47,11 @@ public record SplicedBody(int sent, ByteBuf rest) {
     }
 
     /**
-     * Splices the data currently available from the source. Nothing is moved unless both channels are epoll sockets and
-     * the target's write queue is empty. Neither channel may have a handler that modifies the bytes.
+     * Splices the available data from one channel to another. Does nothing unless both are epoll sockets and the target
+     * has no queued writes. The caller must ensure that no handler needs to modify the data.
      *
-     * <p>The body's last byte is left for an ordinary read. That read reveals any extra bytes after the body, which
-     * could otherwise be mistaken for the next response.
+     * <p>The body's last byte is never spliced. Reading that byte normally lets the proxy detect stray data after the
+     * body, which could be mistaken for the next response.
      *
      * @param remaining the number of body bytes still expected
      */
@@ -86,8 +85,8 @@ public record SplicedBody(int sent, ByteBuf rest) {
     }
 
     /**
-     * Fills the pipe from the source, and returns the number of bytes read. On an error it returns 0, so that the
-     * caller can still report what it has already moved. The next ordinary read detects the failure.
+     * Fills the pipe from the source and returns the number of bytes read. Returns 0 on an error, because an exception
+     * would lose the count of bytes already spliced. The next ordinary read will detect the error.
      */
     private static int fill(KernelPipes.Pipe pipe, EpollSocketChannel source, int most) {
         try {

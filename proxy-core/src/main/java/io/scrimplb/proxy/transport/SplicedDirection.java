@@ -9,14 +9,14 @@ import java.nio.channels.WritableByteChannel;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Relays one direction of a connection through a kernel pipe, using splice(2). {@link #move} is called when the source
- * has data.
+ * Relays one direction of a connection through a kernel pipe, using splice(2). Call {@link #move} when the source has
+ * data.
  *
- * <p>If the target cannot accept all the data, reading pauses and the rest is queued as a {@link FileRegion}. Netty
- * then handles it like any other pending write.
+ * <p>If the target is full, reading pauses. The unsent data is queued as a {@link FileRegion}, like any other pending
+ * write.
  *
- * <p>Netty's own {@code spliceTo} is not used. It has been deprecated since 4.2 and cannot be stopped. It also
- * mishandles the end of input, by looping on it or reporting it too early.
+ * <p>Netty's own {@code spliceTo} is unsuitable: it is deprecated since 4.2, cannot be stopped, and mishandles the end
+ * of input.
  */
 final class SplicedDirection {
     /**
@@ -31,12 +31,12 @@ final class SplicedDirection {
     /** Smaller amounts are cheaper to copy than to splice. */
     private static final int SMALL_TURN_BYTES = 8 * 1024;
 
-    /** The relay switches from splicing back to copying after this many small transfers in a row. */
+    /** Number of consecutive small transfers after which the relay switches from splicing back to copying. */
     private static final int SMALL_TURNS = 8;
 
     /**
-     * The number of sweeps in two seconds. A connection that is silent for that long releases its pipe and goes back to
-     * copying.
+     * The idle time after which a connection stops splicing and releases its pipe. The time is two seconds, expressed
+     * in sweep intervals.
      */
     private static final int QUIET_SWEEPS = (int) (2_000 / Loop.SWEEP_MILLIS);
 
@@ -86,8 +86,8 @@ final class SplicedDirection {
      */
     void move() {
         if (waiting) {
-            // Move nothing while earlier data is still waiting for the target. Reading is paused then, so this call
-            // means that the source has half-closed or failed. The ordinary read that follows handles both cases.
+            // Reading is paused because the target is full, so this call means that the source has half-closed or
+            // failed. Let Netty's normal read handle either event.
             return;
         }
         int moved = 0;
@@ -186,7 +186,7 @@ final class SplicedDirection {
             return count;
         }
 
-        /** Does nothing, because the enclosing direction closes the pipe. */
+        /** Does nothing, because the outer class owns and closes the pipe. */
         @Override
         protected void deallocate() {}
 

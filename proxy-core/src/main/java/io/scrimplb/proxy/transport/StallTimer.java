@@ -1,6 +1,8 @@
 package io.scrimplb.proxy.transport;
 
-/** Measures how long something has made no progress. Times are {@link System#nanoTime()}; not thread-safe. */
+/**
+ * Measures the time since a transfer last made progress. Times are {@link System#nanoTime()} values. Not thread-safe.
+ */
 public final class StallTimer {
     private long mark;
     private long sinceNanos;
@@ -20,7 +22,10 @@ public final class StallTimer {
         return still(seen, 1, nowNanos);
     }
 
-    /** Like {@link #still(long, long)}, but only a change of at least {@code step} counts as progress. */
+    /**
+     * Returns the nanoseconds since the last progress. Progress means that the counter {@code seen} has changed by at
+     * least {@code step}.
+     */
     long still(long seen, long step, long nowNanos) {
         if (Math.abs(seen - mark) >= step) {
             mark = seen;

@@ -7,23 +7,31 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An object whose timeouts are checked by a periodic "sweep" of its event loop, a few times a second. This is cheaper
- * than a timer per request, and precise enough for a proxy. Channel handlers extend {@link SweepableHandler}.
+ * An object with timeouts, usually a client connection. The event loop checks all such objects a few times a second, in
+ * a "sweep". Sweeping is cheaper than a timer per request, and precise enough for a proxy. Channel handlers extend
+ * {@link SweepableHandler}.
  *
- * <p>The object also reports its usage of the {@link MemoryBudget}. It is usually a client connection, which includes
- * its requests and their endpoint connections in the report.
+ * <p>The object also reports how much of the {@link MemoryBudget} it uses. For a client connection, the figure includes
+ * requests in progress and their endpoint connections.
  */
 public interface Sweepable {
-    /** Value of {@link #sweepIndex()} while the object is not in the sweep; also the initial value. */
+    /**
+     * The value of {@link #sweepIndex()} for an object that is not registered for periodic checks. New objects start
+     * with this value.
+     */
     int NOT_SWEPT = -1;
 
-    /** Checks deadlines. May close the object and remove it from the sweep. */
+    /**
+     * Checks this object's timeouts. Called periodically. The object may close and unregister itself during the call.
+     */
     void sweep(long nowNanos);
 
     /**
-     * Called when the proxy is stopping or any listener has closed. If that affects this object, it must close once its
-     * requests have finished. A connection that stays open to wait for its first request must repeat the check in
-     * {@link #sweep}.
+     * Called when the proxy is stopping or any listener has closed. If this object is affected, it must finish its
+     * requests and then close.
+     *
+     * <p>A new connection may wait for its first request. In that case, {@link #sweep} is responsible for closing the
+     * connection later.
      */
     void drain();
 
@@ -36,14 +44,14 @@ public interface Sweepable {
      */
     default void endForwarded(Predicate<InetAddress> banned) {}
 
-    /** Position in the loop's list. Only the loop uses it. */
+    /** Returns this object's index in the event loop's list of objects to sweep. For use by the event loop only. */
     int sweepIndex();
 
     void sweepIndex(int index);
 
     /**
-     * Returns the client's connection, or null if there is no single client. This object's memory is charged to that
-     * client.
+     * Returns the connection of the client that is charged for this object's memory. Null if the object does not belong
+     * to one particular client.
      */
     default @Nullable Channel clientChannel() {
         return null;
@@ -87,16 +95,16 @@ public interface Sweepable {
     }
 
     /**
-     * Returns whether a request or session is in progress, which closing the connection would abort. A request counts
-     * only once its head has arrived completely.
+     * Returns whether closing the connection would abort a request or session. A request whose head is still incomplete
+     * does not count.
      */
     default boolean isBusy() {
         return false;
     }
 
     /**
-     * Closes the connection and releases its buffers immediately. Afterwards this object either holds no memory or is
-     * no longer swept.
+     * Closes the connection and frees its buffers immediately. Afterwards, this object must report zero memory use,
+     * unless it has unregistered from the event loop.
      */
     default void evict() {
         abort();

@@ -12,8 +12,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * TCP keepalive settings, which make the kernel close an idle connection to a dead peer. The peer's kernel answers the
- * probes, so they work however busy the application is.
+ * TCP keepalive settings, which make the kernel close an idle connection to a dead peer. A busy application is not
+ * mistaken for a dead one, because the peer's kernel answers the probes.
  */
 public record TcpKeepAlive(int idleSeconds, int intervalSeconds, int maxProbes) {
     /** Gives up after 15 + 6 * 5 = 45 s. */
@@ -49,8 +49,8 @@ public record TcpKeepAlive(int idleSeconds, int intervalSeconds, int maxProbes) 
                 channel.config().setOption(probes, maxProbes);
                 channel.config().setOption(interval, intervalSeconds);
                 channel.config().setOption(ChannelOption.SO_KEEPALIVE, true);
-                // Set the idle time after enabling keepalive. Linux then measures it from the socket's last activity
-                // instead of from now.
+                // The order matters. If keepalive is already enabled when we set the idle time, Linux counts from the
+                // socket's last activity rather than from now.
                 channel.config().setOption(idle, idleSeconds);
             }
         } catch (ChannelException e) {

@@ -7,10 +7,11 @@ import io.netty.buffer.UnpooledByteBufAllocator;
 import io.netty.util.internal.PlatformDependent;
 
 /**
- * Allocates connection buffers of exactly the requested size. Netty's pools round a buffer up to nearly twice its size,
- * and retain memory for each size class. Data queued for slow clients could then exhaust direct memory before {@link
- * MemoryLedger} counts enough to close a connection. The pools are therefore used only for small buffers, and only
- * while most memory is free. Thread-safe.
+ * Allocates connection buffers with little waste. Netty's pools are used only for small buffers, and only while most
+ * memory is free. Other buffers get exactly the requested size. Thread-safe.
+ *
+ * <p>The pools can nearly double a buffer's size, and they retain freed memory. {@link MemoryLedger} does not see this
+ * overhead, so slow clients could otherwise exhaust direct memory unnoticed.
  */
 public final class TightAllocator extends AbstractByteBufAllocator {
     /**
@@ -38,10 +39,7 @@ public final class TightAllocator extends AbstractByteBufAllocator {
         return UnpooledByteBufAllocator.DEFAULT.metric().usedDirectMemory();
     }
 
-    /**
-     * Returns whether data fills at least three quarters of its buffer, in which case copying it to a smaller buffer is
-     * not worthwhile.
-     */
+    /** Returns whether a buffer is at least three quarters full. Such a buffer is not worth shrinking. */
     static boolean isTight(int bytes, int capacity) {
         return bytes >= capacity / 4 * 3;
     }

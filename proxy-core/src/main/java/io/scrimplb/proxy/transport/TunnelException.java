@@ -3,10 +3,9 @@ package io.scrimplb.proxy.transport;
 import java.net.ConnectException;
 
 /**
- * Signals that a connection through a tunnel could not be opened or has failed. Like a refused connection, it does not
- * imply that other connections to the host are broken.
+ * Thrown when a tunneled connection fails or cannot be opened. Other connections to the same host may still work.
  *
- * <p>The exception has no stack trace, because it is common and rarely inspected.
+ * <p>This exception is common, so it omits the stack trace.
  */
 public final class TunnelException extends ConnectException {
     private static final long serialVersionUID = 1L;
@@ -25,7 +24,7 @@ public final class TunnelException extends ConnectException {
         this.missing = missing;
     }
 
-    /** Returns an exception for a tunnel that is down, whose backend will probably reconnect soon. */
+    /** Returns an exception indicating that the tunnel is down. The backend will probably reconnect soon. */
     public static TunnelException missing(String reason) {
         return new TunnelException(reason, true);
     }

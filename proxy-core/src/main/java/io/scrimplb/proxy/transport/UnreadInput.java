@@ -21,7 +21,7 @@ import jdk.net.ExtendedSocketOptions;
  * Each event loop has one instance, which only its thread uses.
  */
 public final class UnreadInput {
-    /** The buffer size. It fits the largest TLS record, so that a TLS handler can decrypt the input that is read. */
+    /** Size of the read buffer. It fits the largest TLS record, because only complete records can be decrypted. */
     private static final int BYTES = 18 * 1024 + 5;
 
     private final ByteBuffer found = ByteBuffer.allocateDirect(BYTES);
@@ -31,15 +31,15 @@ public final class UnreadInput {
         /** The equivalent of {@link UnreadInput#isAbsent} for this channel. */
         boolean hasNoUnreadInput();
 
-        /** Returns whether enough data is unread that flow control may be blocking the sender. */
+        /** Returns whether flow control may be blocking the sender because unread data has piled up. */
         boolean mayBlockSender();
     }
 
     UnreadInput() {}
 
     /**
-     * Returns whether a connection is open and has no unread input. For a socket, this costs one system call, which does not block. Bytes
-     * that it finds are passed to the channel's handlers before the method returns.
+     * Returns whether a connection is open and has no unread input. A socket is tested with one non-blocking read. Any
+     * bytes read are passed to the channel's handlers before this method returns.
      */
     public boolean isAbsent(Channel channel) {
         if (channel instanceof Source source) {
@@ -56,14 +56,13 @@ public final class UnreadInput {
     }
 
     /**
-     * Sends an immediate ACK, so that any data that the server is holding back arrives in time for {@link #isAbsent}.
-     * This costs a system call and a packet.
+     * Sends an immediate ACK, to prompt the server to send any data it is holding back. Costs a system call and a
+     * packet.
      *
-     * <p>A server without {@code TCP_NODELAY} holds back a small write until its previous write is acknowledged (RFC
-     * 9293, 3.7.4). Linux would normally send that ACK with the next request, when the connection has already been
-     * reused.
+     * <p>With Nagle's algorithm, a server holds back small writes until it gets an ACK (RFC 9293, 3.7.4). Linux would
+     * normally send that ACK with the next request, but {@link #isAbsent} must see the data before then.
      *
-     * @return false if the channel does not support this, in which case the connection must not be reused
+     * @return false if the ACK cannot be sent, in which case the connection must not be reused
      */
     public static boolean solicit(Channel channel) {
         try {

@@ -1,6 +1,6 @@
 /**
- * Event loops and what runs on them: listening sockets, the sweep that replaces timers, buffers shared by connections, the byte
- * relay, and the PROXY protocol.
+ * The event loops and low-level networking. This includes listening sockets, periodic timeout checks, shared buffers,
+ * byte relaying and the PROXY protocol.
  */
 @NullMarked
 package io.scrimplb.proxy.transport;

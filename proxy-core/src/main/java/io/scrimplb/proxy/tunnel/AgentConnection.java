@@ -30,8 +30,8 @@ final class AgentConnection extends TunnelConnection {
     static final String CONNECTED = "200";
 
     /**
-     * Number of timer ticks between the backend's pings while the connection is in use. These pings can be rare because
-     * they only measure the round-trip time. The load balancer's pings keep the connection alive.
+     * Ping interval of a busy connection, in timer ticks. The backend pings only to measure the round-trip time, so a
+     * long interval is enough.
      */
     private static final int PING_TICKS = 20;
 
@@ -39,8 +39,8 @@ final class AgentConnection extends TunnelConnection {
     private static final long REST_MILLIS = 25_000;
 
     /**
-     * The idle ping interval for the first of a tunnel's parallel connections. This one is pinged more often than the
-     * others, so that the backend notices a broken tunnel and reconnects before requests time out at the load balancer.
+     * Idle ping interval for the first of a tunnel's connections. This connection is pinged more often than the others,
+     * to detect a broken tunnel quickly.
      */
     private static final long FIRST_SLOT_REST_MILLIS = 3_000;
 
@@ -58,10 +58,10 @@ final class AgentConnection extends TunnelConnection {
     private boolean goneAway;
 
     /**
-     * @param destinations maps a target that the load balancer asks for to its local destination
-     * @param full reports whether this process has too many streams
-     * @param changed called whenever the connection may have become unusable: on each timer tick, and when the load
-     *     balancer announces its shutdown
+     * @param destinations resolves a requested target to a local destination
+     * @param full tests whether this process has too many streams
+     * @param changed prompts the caller to check that the connection is still usable. Called on each timer tick, and
+     *     when the load balancer announces its shutdown
      */
     AgentConnection(
             Channel channel,
@@ -159,8 +159,8 @@ final class AgentConnection extends TunnelConnection {
     }
 
     /**
-     * Wraps a stream that the load balancer has opened in a Netty channel, which runs on the tunnel thread. Calling
-     * {@code connect} on the channel tells the load balancer that the stream is accepted.
+     * Creates a Netty channel for an incoming stream. The channel runs on the tunnel thread. Calling its {@code
+     * connect} method tells the load balancer that the stream is accepted.
      */
     private StreamChannel channelFor(int streamId) {
         return new StreamChannel(loop, 1, (created, to) -> {
@@ -221,8 +221,8 @@ final class AgentConnection extends TunnelConnection {
             return;
         }
         loops.dialer().connect(loop, new Dial(addresses.get(0), CONNECT, null), new Application(streamId), cause -> {
-            // Try the next address. Once any address has refused the connection, keep that as the error to report. A
-            // timeout says less, since it may only mean that this host lacks an address such as ::1.
+            // Try the next address. If any address refuses the connection, that becomes the error to report. A timeout
+            // says less, since the address (::1, for example) may not exist on this host.
             boolean silent = otherwise != TunnelConnectError.REFUSED
                     && Prober.Result.of(cause).isSilent();
             connect(
@@ -254,9 +254,7 @@ final class AgentConnection extends TunnelConnection {
                                 .start(Unpooled.EMPTY_BUFFER, Unpooled.EMPTY_BUFFER));
     }
 
-    /**
-     * Waits for the socket to the application to connect, and then starts relaying between it and the tunnel stream.
-     */
+    /** Starts relaying between the tunnel stream and the application once the application's socket is connected. */
     private final class Application extends FailedWrites {
         private final int streamId;
 

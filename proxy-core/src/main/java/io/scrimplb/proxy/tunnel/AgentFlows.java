@@ -39,8 +39,8 @@ final class AgentFlows {
     private static final long KEPT_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     /**
-     * The first datagram of a UDP flow is saved if it is no larger than this. Should the application refuse it at one
-     * address, the saved copy is sent to the application's next address.
+     * A flow's first datagram is kept for a retry if it is no larger than this. If the application refuses the
+     * datagram, we resend it to the application's next address.
      */
     private static final int MAX_SPARE_BYTES = 1_500;
 
@@ -60,8 +60,8 @@ final class AgentFlows {
     private final Map<Key, Flow> flows = new HashMap<>();
 
     /**
-     * The UDP flows whose tunnel stream has broken, and which are kept in case the load balancer resumes them. Each
-     * maps to the time of the break, oldest first.
+     * Maps each interrupted UDP flow to the time when its tunnel stream broke, oldest first. The flows are kept so that
+     * the load balancer can resume them.
      */
     private final Map<Flow, Long> kept = new LinkedHashMap<>();
 
@@ -76,8 +76,8 @@ final class AgentFlows {
     }
 
     /**
-     * Returns whether the given UDP flow fits within the limit on flows. At the limit, this makes room by closing the
-     * flow whose tunnel stream has been broken longest, if there is one.
+     * Returns whether there is room for a UDP flow. At the limit, tries to make room by closing the flow that has been
+     * disconnected from the tunnel the longest.
      */
     boolean makeRoom(Key key) {
         if (flows.containsKey(key)) {
@@ -143,8 +143,8 @@ final class AgentFlows {
         private void send(ByteBuf datagram) {
             int address = tried;
             if (!link.send(datagram) && tried != address) {
-                // An earlier datagram was refused and the flow has moved to the next address, so resend this datagram
-                // there.
+                // Sending revealed that the current address refuses datagrams. The flow has switched to the next
+                // address, so try again.
                 send(datagram);
                 return;
             }

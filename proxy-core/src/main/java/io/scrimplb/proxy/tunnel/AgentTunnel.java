@@ -24,9 +24,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The tunnel from a backend to one load balancer. A tunnel consists of a fixed number of parallel connections, whose
- * positions are called slots. This class keeps every slot connected, making one connection attempt at a time. Confined
- * to the tunnel thread.
+ * The tunnel from a backend to one load balancer. A tunnel has a fixed number of slots, each holding one connection.
+ * This class reconnects empty slots, one at a time. Confined to the tunnel thread.
  */
 final class AgentTunnel {
     /** Starts HTTP/2 on a channel once the load balancer's first bytes have arrived. */
@@ -35,14 +34,14 @@ final class AgentTunnel {
     }
 
     /**
-     * The connect timeout, long enough for one SYN retransmission. After an outage, frequent new attempts reconnect
-     * sooner than one long attempt, whose retransmissions back off exponentially.
+     * The connect timeout, long enough for one SYN retransmission. TCP waits ever longer between retransmissions, so
+     * after an outage a fresh attempt connects sooner.
      */
     private static final int CONNECT_MILLIS = 2_000;
 
     /**
-     * The time allowed for opening a tunnel connection. Besides the TLS handshake, it covers the wait for this
-     * backend's announcement to reach the load balancer, which does not answer until then.
+     * Timeout for opening a tunnel connection. Opening can take longer than the TLS handshake, because the load
+     * balancer does not answer until it has received this backend's announcement.
      */
     private static final long OPEN_SECONDS = 10;
 

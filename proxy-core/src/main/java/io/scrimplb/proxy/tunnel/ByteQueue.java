@@ -7,20 +7,18 @@ import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A queue of a stream's unread bytes that merges small pieces into larger buffers. Flow control limits only the number
- * of bytes, so without merging, a hostile peer could send single bytes and make each occupy its own buffer. Not
- * thread-safe.
+ * A queue for a stream's unread bytes. Not thread-safe.
+ *
+ * <p>Small pieces are merged into larger buffers. Flow control limits bytes but not buffers, so a hostile peer could
+ * otherwise waste memory by sending one byte at a time.
  */
 final class ByteQueue {
-    /**
-     * While the last buffer in the queue holds fewer bytes than this, new bytes are merged into it instead of getting
-     * their own buffer.
-     */
+    /** Small writes are merged into the queue's last buffer until that buffer reaches this size. */
     private static final int SHORT_BYTES = 4096;
 
     private final ArrayDeque<ByteBuf> buffers = new ArrayDeque<>(2);
 
-    /** Appends a copy of the next {@code length} bytes, so that a large source buffer is not retained. */
+    /** Appends the next {@code length} bytes. Copies the bytes, to avoid holding on to a large source buffer. */
     void copy(ByteBuf bytes, int length) {
         if (!append(bytes, length)) {
             buffers.add(TightAllocator.INSTANCE.directBuffer(length).writeBytes(bytes, length));
@@ -46,8 +44,8 @@ final class ByteQueue {
             return false;
         }
         if (last.writableBytes() < length) {
-            // Grow into an unpooled buffer. Stalled streams can queue a lot of data, and a pool would keep that memory
-            // even after they end.
+            // Allocate the larger buffer outside the pool. Stalled streams can queue a lot of data, and the pool would
+            // hold on to that memory after the streams end.
             int capacity = Math.max(last.readableBytes() + length, Math.min(2 * last.readableBytes(), SHORT_BYTES));
             ByteBuf wider =
                     UnpooledByteBufAllocator.DEFAULT.directBuffer(capacity).writeBytes(last);

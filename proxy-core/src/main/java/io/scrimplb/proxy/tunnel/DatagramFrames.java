@@ -47,14 +47,14 @@ final class DatagramFrames extends ChannelInboundHandlerAdapter implements Datag
     private static final int OVERHEAD_BYTES = 256;
 
     /**
-     * Sent by the backend in place of a datagram's length, to report that nothing is listening on the application's
+     * A special value of the length field, sent by the backend. It means that nothing is listening on the application's
      * port.
      */
     private static final int UNREACHABLE = 0xffff;
 
     /**
-     * Sent by the backend in place of a datagram's length, to announce that the next frame is not a datagram. That
-     * frame holds the address and port from which the backend sends to the application.
+     * A special value of the length field, sent by the backend. It means that the next frame holds the address and port
+     * of the backend's UDP socket instead of a datagram.
      */
     private static final int SOURCE = 0xfffe;
 
@@ -69,15 +69,18 @@ final class DatagramFrames extends ChannelInboundHandlerAdapter implements Datag
     private int length;
     private int missingBytes;
 
-    /** The partially received datagram, or null if there is none or it is being dropped for lack of memory. */
+    /**
+     * The datagram being received. Null between datagrams, and also while a datagram is being skipped for lack of
+     * memory.
+     */
     private @Nullable ByteBuf partial;
 
     /**
      * Creates the handler, which must be the first in the stream's pipeline.
      *
-     * @param ofTunnel the memory limit for buffered datagrams, shared with other streams
-     * @param onThisHost whether the peer is a backend on this machine. Backends report the address of their UDP socket,
-     *     but the report is used only if this is true
+     * @param ofTunnel the tunnel's memory budget for buffered datagrams
+     * @param onThisHost whether the peer is a backend on this machine. Only a local backend is trusted to report its
+     *     UDP address
      */
     DatagramFrames(Channel stream, ByteAllowance ofTunnel, boolean onThisHost) {
         this.onThisHost = onThisHost;
@@ -110,7 +113,10 @@ final class DatagramFrames extends ChannelInboundHandlerAdapter implements Datag
         return true;
     }
 
-    /** Tells the load balancer from which local address this backend sends the flow's datagrams to the application. */
+    /**
+     * Sends the address of this backend's UDP socket to the load balancer. The application sees that address as the
+     * source of the datagrams.
+     */
     void sendSource(InetSocketAddress source) {
         byte[] host = source.getAddress().getAddress();
         int bytes = host.length + Short.BYTES;

@@ -5,14 +5,14 @@ import io.scrimplb.proxy.transport.Loop;
 import java.net.InetSocketAddress;
 import java.util.List;
 
-/** The local destination to which a backend connects a stream opened by a load balancer. */
+/** Where a backend forwards an incoming tunnel stream. */
 public sealed interface Destination {
     /** Refuses the stream. */
     Destination NONE = new Sockets(List.of());
 
     /**
-     * Is notified when the backend opens or closes a UDP socket to the destination. Each call passes the socket's local
-     * address, which the destination sees as the sender. Called on the tunnel thread.
+     * A listener for the opening and closing of UDP sockets to the destination. It receives each socket's local
+     * address. Called on the tunnel thread.
      */
     interface Sources {
         Sources IGNORED = new Sources() {};
@@ -35,11 +35,11 @@ public sealed interface Destination {
     }
 
     /**
-     * A listener in this process. It receives the stream directly, without a socket, so no other program can
+     * A listener in this process. The stream is passed to the listener without a socket, so no other program can
      * impersonate the tunnel.
      *
      * @param loop the event loop that serves the stream
-     * @param first the first handler, as for an accepted connection
+     * @param first the initial channel handler, which the listener also uses for ordinary connections
      */
     record Listener(Loop loop, ChannelHandler first) implements Destination {}
 }

@@ -26,10 +26,10 @@ final class Handover implements Runnable {
     private final List<EventLoop> unwoken = new ArrayList<>();
 
     /**
-     * Submits a task to the event loop {@code to}, but delays waking that loop until the calling loop, {@code from},
-     * has run its pending tasks.
+     * Submits a task to another event loop. To batch wakeups, the target loop is woken only after the calling loop has
+     * run its pending tasks.
      *
-     * @return false if {@code to} has terminated, as during shutdown
+     * @return false if the target loop has terminated
      */
     static boolean run(EventLoop from, EventLoop to, Runnable task) {
         if (from == to || !from.inEventLoop() || !(to instanceof AbstractEventExecutor other)) {

@@ -9,13 +9,15 @@ import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
 
-/** The load balancer side of a tunnel connection, which opens the streams. Confined to the tunnel thread. */
+/**
+ * The load balancer's end of a tunnel connection. All streams are opened from this end. Confined to the tunnel thread.
+ */
 final class HubConnection extends TunnelConnection {
     private static final int PING_TICKS = 2;
 
     /**
-     * How long the load balancer waits before pinging an idle connection. The backend pings more often than this, and
-     * each of its pings restarts the timer, so the load balancer rarely has to ping.
+     * How long a connection may be idle before the load balancer sends a ping. This rarely happens, because the backend
+     * normally pings first.
      */
     private static final long REST_MILLIS = 35_000;
 
@@ -23,11 +25,10 @@ final class HubConnection extends TunnelConnection {
     private static final int MANY_STREAMS = 1 << 30;
 
     /**
-     * Maximum burst of PING and SETTINGS frames from a backend. After a burst, one more frame is allowed per timer
-     * tick.
+     * The burst limit for a backend's PING and SETTINGS frames. The sustained limit is one frame per timer tick.
      *
-     * <p>Each of these frames must be acknowledged. Without a limit, a backend that sends but never reads could make
-     * the acknowledgements pile up in memory.
+     * <p>Each such frame needs an acknowledgement. If the backend stopped reading, unlimited acknowledgements could
+     * exhaust our memory.
      */
     static final int MAX_QUESTIONS = 32;
 
@@ -46,8 +47,8 @@ final class HubConnection extends TunnelConnection {
     }
 
     /**
-     * Returns the number by which the backend tells its parallel tunnel connections apart, or -1 if it has not sent the
-     * number yet. When the backend reconnects, the new connection replaces the one with the same number.
+     * Returns this connection's slot number, or -1 if the backend has not sent it yet. A backend gives each of its
+     * parallel connections a different slot. A new connection replaces the old connection in the same slot.
      */
     long slot() {
         return slot;
@@ -133,8 +134,8 @@ final class HubConnection extends TunnelConnection {
 
     @Override
     long restMillis() {
-        // Keep the timer running until the count of recent PING and SETTINGS frames has dropped. Only timer ticks lower
-        // that count, so without them the backend's ordinary pings would add up and be mistaken for a flood.
+        // Keep the timer running until the "questions" counter has decayed. The counter detects floods of PING and
+        // SETTINGS frames. Without timer ticks to lower it, ordinary pings would eventually look like a flood.
         return backendRests && !retired && questions <= 1 ? REST_MILLIS : 0;
     }
 

@@ -10,9 +10,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The load balancer's end of the tunnel to one backend. It holds the tunnel's parallel connections, and the streams
- * that are waiting for one. The same instance is used when the backend reconnects or restarts. Confined to the tunnel
- * thread.
+ * The load balancer's end of the tunnel to one backend. Manages the tunnel's connections, and queues new streams until
+ * a connection is available. An instance survives reconnects and backend restarts. Confined to the tunnel thread.
  */
 final class HubTunnel {
     /**
@@ -136,7 +135,7 @@ final class HubTunnel {
         return best;
     }
 
-    /** Stops opening streams on the current connections, which close once their streams have ended. */
+    /** Drains the current connections. Each connection takes no new streams and closes when its last stream ends. */
     void retire() {
         List.copyOf(connections).forEach(this::replaced);
         ready = 0;

@@ -6,11 +6,10 @@ import io.scrimplb.proxy.transport.Sweepable;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Buffers the data that a tunnel stream has received but its handlers have not read. Confined to the stream's event
- * loop.
+ * Buffers a tunnel stream's unread input. Confined to the stream's event loop.
  *
- * <p>The data counts against the memory budget, so that stalled streams can be closed before they use up the memory
- * that the whole tunnel needs.
+ * <p>The buffered data counts against the memory budget. When memory runs low, stalled streams are closed to protect
+ * the rest of the tunnel.
  */
 final class ReceiveBacklog implements Sweepable {
     private final Loop loop;
@@ -21,7 +20,7 @@ final class ReceiveBacklog implements Sweepable {
     private int sweepIndex = NOT_SWEPT;
 
     /**
-     * @param weight the factor by which the buffered bytes are multiplied when they are charged to the memory budget
+     * @param weight how many bytes to charge to the memory budget for each buffered byte
      * @param cut aborts the stream
      */
     ReceiveBacklog(Loop loop, int weight, Runnable cut) {
@@ -35,10 +34,7 @@ final class ReceiveBacklog implements Sweepable {
         unread.take(others);
     }
 
-    /**
-     * Makes the data that is still unread count against the memory budget. Call this after the channel's handlers have
-     * read as much as they want.
-     */
+    /** Charges any unread data to the memory budget. Call this when the channel's handlers stop reading. */
     void keepRest() {
         if (!unread.isEmpty() && sweepIndex == NOT_SWEPT) {
             loop.addToSweep(this);
@@ -90,7 +86,7 @@ final class ReceiveBacklog implements Sweepable {
         return true;
     }
 
-    /** Does nothing. During a graceful shutdown, the stream is closed by the request or session that uses it. */
+    /** Does nothing, because each request or session closes its own stream during a graceful shutdown. */
     @Override
     public void drain() {}
 

@@ -30,15 +30,18 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Presents a tunnel stream as a socket-like channel, with backpressure, half-close, and reset through {@code SO_LINGER}
- * 0. Written data stays in the channel's queue until the tunnel has sent it, so water marks and memory accounting work
- * as for a socket. Confined to its event loop. {@link TunnelStream} is its counterpart on the tunnel thread.
+ * Makes a tunnel stream behave like a socket. The channel supports backpressure and half-close. Closing it with {@code
+ * SO_LINGER} set to 0 resets the stream.
+ *
+ * <p>Written data stays in the channel's queue until the tunnel has sent it, so Netty's water marks and memory
+ * accounting work as usual.
+ *
+ * <p>Use the channel only on its event loop. On the tunnel thread, a {@link TunnelStream} represents the same stream.
  */
 final class StreamChannel extends AbstractChannel implements DuplexChannel, UnreadInput.Source {
     /**
-     * How many bytes this channel consumes before it tells the tunnel thread, which then allows the peer to send more.
-     * Reporting in batches saves thread switches. The value must stay below half the flow-control window, or the peer
-     * could stall waiting for a window update.
+     * The number of bytes to consume before sending a flow-control update to the tunnel thread. Batching the updates
+     * saves thread switches. The value must be less than half the window, or the peer could stall.
      */
     private static final int REPORTED_BYTES = StreamWindow.FIRST_BYTES / 4;
 
@@ -73,9 +76,8 @@ final class StreamChannel extends AbstractChannel implements DuplexChannel, Unre
     private boolean outputShutdown;
 
     /**
-     * True while the load balancer waits for the backend to confirm that this stream was safe to reuse for a new
-     * request. Data that arrives before the confirmation is left over from the previous response, and must not be taken
-     * for the new one.
+     * True if the load balancer has reused this stream for a new request and the backend has not confirmed the reuse
+     * yet. Any data received meanwhile is left over from the previous response.
      */
     private boolean unconfirmed;
 
@@ -86,8 +88,8 @@ final class StreamChannel extends AbstractChannel implements DuplexChannel, Unre
     private BooleanSupplier applicationIsQuiet = () -> true;
 
     /**
-     * @param unreadWeight the factor by which unread bytes are multiplied when they are charged to the memory budget
-     * @param opener starts opening the stream when the channel connects; called on the channel's event loop
+     * @param unreadWeight how many bytes to charge to the memory budget for each unread byte
+     * @param opener opens the stream asynchronously; called on the channel's event loop when the channel connects
      */
     StreamChannel(Loop loop, int unreadWeight, BiFunction<StreamChannel, InetSocketAddress, TunnelStream> opener) {
         super(null);
@@ -110,9 +112,8 @@ final class StreamChannel extends AbstractChannel implements DuplexChannel, Unre
     }
 
     /**
-     * Returns whether so much data is unread that flow control may have stopped the peer from sending. A quarter of the
-     * window is enough for that. Window updates are sent in batches, so the peer may not yet know that the other three
-     * quarters are free.
+     * Returns whether the peer may be blocked by flow control. Window updates are sent in batches, so this is possible
+     * even if our buffer is only a quarter full.
      */
     @Override
     public boolean mayBlockSender() {
@@ -130,9 +131,8 @@ final class StreamChannel extends AbstractChannel implements DuplexChannel, Unre
     }
 
     /**
-     * Handles a frame that carries the {@link TunnelWriter#REUSE_MARK} flag. The load balancer sends this flag when it
-     * reuses a stream for another request. The backend sends the flag back if the application has sent no extra bytes
-     * since its previous response, which confirms that the reuse is safe.
+     * Handles the {@link TunnelWriter#REUSE_MARK} flag. The load balancer sets this flag when it reuses a stream. The
+     * backend confirms by echoing the flag, provided that the application has sent no stray bytes.
      */
     void marked() {
         if (unconfirmed) {
@@ -173,7 +173,7 @@ final class StreamChannel extends AbstractChannel implements DuplexChannel, Unre
         try {
             unread.take(bytes);
         } catch (OutOfMemoryError e) {
-            // Abort the stream, because later data must not be delivered after a gap.
+            // Some data has been lost, so abort the stream rather than deliver it with a gap.
             bytes.release();
             cutOff();
         }
@@ -408,8 +408,8 @@ final class StreamChannel extends AbstractChannel implements DuplexChannel, Unre
     }
 
     /**
-     * Chooses the exception for a connect timeout. The endpoint is blamed only if the tunnel was working. Otherwise the
-     * exception says that the tunnel is down, which allows the request to be queued for another attempt.
+     * Returns the exception for a connect timeout. If the tunnel was up, the exception blames the endpoint. Otherwise
+     * it blames the tunnel, so that the request can be queued and retried.
      */
     private IOException late() {
         return stream != null && stream.hasBegunAtOnce()

@@ -4,9 +4,11 @@ import io.scrimplb.proxy.transport.MemoryBudget;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The flow-control window of a tunnel stream. It starts small, because a full window is buffered in memory if the
- * reader stalls. It doubles whenever a whole window is read within two round trips, as in Chromium's QUIC auto-tuning
- * ("Flow control in QUIC", 2016). Confined to the tunnel thread.
+ * The flow-control window of a tunnel stream. Confined to the tunnel thread.
+ *
+ * <p>The window starts small, to limit how much data is buffered for a stalled reader. The size doubles whenever the
+ * reader consumes a full window within two round trips. Chromium tunes QUIC the same way ("Flow control in QUIC",
+ * 2016).
  */
 final class StreamWindow {
     static final int FIRST_BYTES = 64 * 1024;
@@ -15,14 +17,14 @@ final class StreamWindow {
     static final int MAX_BYTES = 4 * 1024 * 1024;
 
     /**
-     * Added to the measured round-trip time to allow for thread scheduling at both ends of the tunnel. On a fast link,
-     * scheduling takes longer than the network does.
+     * An allowance for thread scheduling delays, added to the measured round-trip time. On a fast link, these delays
+     * exceed the network latency.
      */
     private static final long THREADS_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
     /**
-     * Limits the combined growth of all streams' flow-control windows, and thus the extra memory needed if their
-     * readers stall.
+     * A memory budget for window growth, shared by all streams. It bounds the extra data that can pile up if readers
+     * stall.
      */
     static final class Budget {
         private static final int PART_OF_MEMORY = 8;
@@ -67,8 +69,8 @@ final class StreamWindow {
         boolean limits = nowNanos - sinceNanos < 2 * (roundTripNanos + THREADS_NANOS);
         readBytes = 0;
         sinceNanos = nowNanos;
-        // Double the window only if it is the bottleneck, and if the shared budget would still have room for another
-        // window of the new size.
+        // Double the window only if it is the bottleneck. After doubling, the shared budget must still have room for a
+        // second window of the same size.
         if (!limits || bytes >= MAX_BYTES || 3L * bytes > budget.leftBytes) {
             return 0;
         }

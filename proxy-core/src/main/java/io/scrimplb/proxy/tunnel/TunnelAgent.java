@@ -38,8 +38,8 @@ public final class TunnelAgent implements AutoCloseable {
     public record Outage(String reason, Instant since) {}
 
     /**
-     * Heap used by one stream and its socket. The stream limit is the usable heap divided by this value, so that new
-     * streams are rejected before existing streams have to be closed for lack of memory.
+     * Heap used by one stream and its socket. This estimate determines how many streams are allowed. Refusing new
+     * streams is better than running out of memory and closing existing ones.
      */
     private static final long STREAM_HEAP_BYTES = 2 * Footprint.SOCKET;
 
@@ -102,10 +102,7 @@ public final class TunnelAgent implements AutoCloseable {
         loops.dialer().refuse(adminAddresses);
     }
 
-    /**
-     * Returns whether this agent opened the TCP connection between the given addresses, to relay a tunnel stream to an
-     * application.
-     */
+    /** Returns whether the given TCP connection is one that this agent opened to an application. */
     public boolean hasDialled(InetSocketAddress from, InetSocketAddress to) {
         return loops.dialer().hasDialled(from, to);
     }
@@ -168,7 +165,9 @@ public final class TunnelAgent implements AutoCloseable {
         return loop.executor();
     }
 
-    /** Returns why the tunnel to a load balancer is down, or empty if it is open or not configured. */
+    /**
+     * Returns the current outage of the tunnel to a load balancer. Empty if the tunnel is working or does not exist.
+     */
     public Optional<Outage> outage(InetSocketAddress loadBalancer) {
         return Optional.ofNullable(tunnels.get(loadBalancer)).flatMap(AgentTunnel::outage);
     }

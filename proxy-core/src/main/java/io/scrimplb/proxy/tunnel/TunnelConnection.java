@@ -40,8 +40,8 @@ abstract class TunnelConnection {
     static final char SLOT_SETTING = 0xf5c0;
 
     /**
-     * A custom HTTP/2 setting with which a backend tells the load balancer that it may suspend its frequent pings while
-     * the connection has no streams.
+     * A custom HTTP/2 setting sent by backends. It allows the load balancer to ping less often while the connection has
+     * no streams.
      */
     static final char RESTS_SETTING = 0xf5c8;
 
@@ -58,19 +58,15 @@ abstract class TunnelConnection {
     static final long TICK_MILLIS = 500;
 
     /**
-     * Number of timer ticks without input after which this connection is suspected to be broken, and another connection
-     * is tried. A working connection is not silent for this long, because the load balancer pings every second while
-     * there are streams.
+     * How long the peer may be silent, in timer ticks, before another connection is tried. Silence suggests a broken
+     * connection, because the load balancer pings every second while streams are open.
      */
     private static final int DOUBTFUL_TICKS = 5;
 
-    /**
-     * Number of timer ticks without input after which this side sends a ping, to tell an idle peer from a broken
-     * connection.
-     */
+    /** How long the peer may be silent, in timer ticks, before this side tests the connection with a ping. */
     private static final int QUIET_TICKS = DOUBTFUL_TICKS - 2;
 
-    /** Number of timer ticks without input after which the connection and its streams are closed. */
+    /** How many timer ticks the peer may stay silent before the connection is closed. */
     private static final int DEAD_TICKS = 30;
 
     /**
@@ -198,9 +194,8 @@ abstract class TunnelConnection {
     }
 
     final void abort(WireStream stream) {
-        // The error code tells the peer what to do with the data that it still has buffered. A backend sends
-        // CONNECT_ERROR ("deliver it"), because the application's last bytes may be useful. A load balancer sends
-        // CANCEL ("discard it"), because the client has gone.
+        // The error code tells the peer what to do with its buffered data. CONNECT_ERROR means "deliver it": the
+        // application's last bytes may still be useful. CANCEL means "discard it": the client has gone.
         stream.reset(backend ? Http2Error.CONNECT_ERROR : Http2Error.CANCEL);
     }
 
@@ -291,8 +286,8 @@ abstract class TunnelConnection {
     }
 
     /**
-     * Handles received data. Late frames for a stream that was reset are ignored instead of being answered with an
-     * error, because those answers could pile up if the peer does not read.
+     * Handles a DATA frame. Frames for a reset stream are silently ignored. Error replies would pile up if the peer
+     * stopped reading.
      */
     private void data(int streamId, ByteBuf bytes, int length, boolean ends) throws Http2Exception {
         receivedBytes += length;

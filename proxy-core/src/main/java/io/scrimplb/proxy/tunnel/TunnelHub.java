@@ -24,24 +24,25 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Manages the load balancer's end of all tunnels. The caller assigns each backend a synthetic {@link TunnelAddress},
- * and passes in the connections that the backend opens. When the proxy connects to that address, it gets a stream
- * through the backend's tunnel. If the tunnel is down, the attempt waits for it, up to the connect timeout.
+ * Manages the load balancer's end of all tunnels. Backends open the tunnel connections, and the caller passes them to
+ * this hub.
+ *
+ * <p>Each backend is assigned a synthetic {@link TunnelAddress}. Connecting to that address opens a stream through the
+ * backend's tunnel. If the tunnel is down, the attempt waits up to the connect timeout.
  *
  * <p>All tunnels run on one thread, which starts on first use. Thread-safe; only {@link #close} blocks.
  */
 public final class TunnelHub implements Dialer.Tunnels, AutoCloseable {
     /**
-     * Maximum number of tunnel connections from backends that are not known yet. A backend may connect before its
-     * announcement arrives through the cluster, and the connection then has to wait. At the limit, the oldest waiting
-     * connection is closed.
+     * Maximum number of early tunnel connections. A connection is early if it arrives before its backend's announcement
+     * and has to wait. At the limit, the oldest early connection is closed.
      */
     static final int MAX_EARLY = 128;
 
     /**
-     * Each unread byte in a tunnel stream counts as this many bytes in the memory budget. The factor allows for spare
-     * buffer capacity and for data in transit between threads. It is generous, because running out of memory would
-     * break the whole tunnel.
+     * Each unread byte of a stream counts as three bytes in the memory budget. The extra bytes cover unused buffer
+     * space and data passing between threads. We overestimate because running out of memory would break the whole
+     * tunnel.
      */
     static final int UNREAD_WEIGHT = 3;
 
@@ -77,17 +78,15 @@ public final class TunnelHub implements Dialer.Tunnels, AutoCloseable {
     }
 
     /**
-     * @param earlyLimit how long a connection from a backend that is not known yet may wait for {@code bind} to
-     *     register that backend
+     * @param earlyLimit how long to keep a connection open while its backend is not yet registered with {@code bind}
      */
     TunnelHub(Duration earlyLimit) {
         this.earlyLimit = earlyLimit;
     }
 
     /**
-     * Routes connections to {@code address} through the given backend's tunnel. The address may be taken over from
-     * another backend, such as a process that is being replaced. That backend finishes its open streams but gets no new
-     * ones.
+     * Routes connections for an address through a backend's tunnel. If the address belonged to another backend, the
+     * previous backend finishes its open streams but gets no new ones.
      *
      * @param backend the backend's identity, as in {@link #accept}
      */
@@ -265,8 +264,8 @@ public final class TunnelHub implements Dialer.Tunnels, AutoCloseable {
     }
 
     /**
-     * Returns the tunnel thread, or {@code ifClosed} if the hub is closed. A stream created on a closed hub never opens
-     * and eventually times out.
+     * Returns the tunnel thread's event loop. If the hub is closed, returns {@code ifClosed} instead; the caller's
+     * stream will then time out without opening.
      */
     private EventLoop loopOr(EventLoop ifClosed) {
         try {

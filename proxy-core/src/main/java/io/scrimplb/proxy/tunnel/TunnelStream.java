@@ -40,8 +40,8 @@ final class TunnelStream {
     // ---- Called by the channel, on its event loop
 
     /**
-     * Returns whether the stream got a working tunnel connection without waiting. Only then can a connect timeout be
-     * blamed on the endpoint.
+     * Returns whether a working tunnel connection was available immediately. If not, a connect timeout may be the
+     * tunnel's fault and must not count against the endpoint.
      */
     boolean hasBegunAtOnce() {
         WireStream at = wire;
@@ -71,8 +71,8 @@ final class TunnelStream {
     }
 
     /**
-     * Flags the next DATA frame with {@link TunnelWriter#REUSE_MARK}, to show the peer where a new request or response
-     * starts on a reused stream. Does nothing if older bytes are still queued, because the flag would land on those.
+     * Marks the start of a new request or response on a reused stream, by setting {@link TunnelWriter#REUSE_MARK} on
+     * the next DATA frame. Does nothing while earlier data is still queued, because the wrong frame would be marked.
      */
     void mark() {
         ask(() -> {
@@ -162,7 +162,7 @@ final class TunnelStream {
         tell(() -> channel.written(buffers));
     }
 
-    /** Returns the target to which the backend was asked to connect this stream. Only used on a load balancer. */
+    /** Returns this stream's destination on the backend. Only used on a load balancer. */
     TunnelTarget target() {
         return target;
     }
@@ -171,7 +171,7 @@ final class TunnelStream {
         target = asked;
     }
 
-    /** Returns the number of the UDP flow that this stream carries. Only used on a load balancer. */
+    /** Returns the ID of this stream's UDP flow. Only used on a load balancer. */
     long flow() {
         return flow;
     }
@@ -180,10 +180,7 @@ final class TunnelStream {
         flow = number;
     }
 
-    /**
-     * Returns whether the channel is still waiting for the backend to connect to the endpoint. If so, no data has been
-     * sent yet.
-     */
+    /** Returns whether the backend is still connecting to the endpoint. No data is sent during this phase. */
     boolean isConnecting() {
         return !connected && !closed && !released;
     }
@@ -225,8 +222,8 @@ final class TunnelStream {
     }
 
     /**
-     * Passes the bytes received so far to the channel's event loop. This wakes another thread, so it is done after a
-     * whole read from the tunnel's socket rather than for each frame.
+     * Delivers the received bytes to the channel's event loop. Waking that thread is expensive, so call this once per
+     * socket read instead of once per frame.
      */
     void passOn() {
         ByteQueue bytes = arrived;
@@ -260,7 +257,7 @@ final class TunnelStream {
     /**
      * Tells the channel that the stream has ended. Only the first call has an effect.
      *
-     * @param cause the error to report; ignored if the peer had finished sending and {@code aborted} is false
+     * @param cause the error to report if the stream was aborted or the peer had not finished sending
      * @param aborted whether the channel should discard unread data and report the error immediately
      */
     void ended(IOException cause, boolean aborted) {

@@ -38,9 +38,9 @@ final class TunnelWriter {
     static final int MAX_WAITING_CONTROL_BYTES = 128 * TunnelConnection.MAX_STREAMS;
 
     /**
-     * A flag on the first DATA frame that each side sends after a stream has been reused for another request. It lets
-     * the load balancer distinguish the new response from leftover bytes; see the package description. HTTP/2 does not
-     * use this bit.
+     * A custom DATA frame flag, in a bit that HTTP/2 leaves unused. When a stream is reused for another request, each
+     * side sets the flag on its first frame. The load balancer can then tell the new response from leftover bytes of
+     * the previous response. See the package description.
      */
     static final short REUSE_MARK = 0x40;
 

@@ -40,12 +40,12 @@ final class WireStream {
     private final ArrayDeque<ByteBuf> unsent = new ArrayDeque<>(2);
     private long unsentBytes;
 
-    /** The number of buffers that have been sent since the channel was last told to complete its writes. */
+    /** The number of completed writes that the channel has not been told about yet. */
     private int sentBuffers;
 
     /**
-     * The sum of the peer's window updates minus the bytes sent. Adding the initial window size gives the current send
-     * window.
+     * The current send window minus the initial window, in bytes. The value rises when the peer sends a window update,
+     * and falls when we send data.
      */
     private long credit;
 
@@ -95,9 +95,9 @@ final class WireStream {
     }
 
     /**
-     * Returns how many of the queued bytes flow control allows to be sent now.
+     * Returns the number of queued bytes that fit in the send window.
      *
-     * @param firstWindow the initial window size from the peer's settings
+     * @param firstWindow the peer's initial window size
      */
     long sendable(int firstWindow) {
         return Math.max(0, Math.min(unsentBytes, firstWindow + credit));

@@ -13,8 +13,8 @@ final class Backlog {
     static final int MAX_DATAGRAMS = 256;
 
     /**
-     * The space in bytes that each flow has reserved for its first queued datagram, as part of {@link Footprint#FLOW}.
-     * A new client can thus queue a datagram even if a flood has used up the port's shared queue memory.
+     * Every flow may queue one datagram of up to this size, even if the port's queue limit has been reached. This lets
+     * new clients in during a flood. The memory is included in {@link Footprint#FLOW}.
      */
     static final int FREE_BYTES = 1_500;
 

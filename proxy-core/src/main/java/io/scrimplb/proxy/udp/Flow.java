@@ -27,10 +27,7 @@ final class Flow {
      */
     static final long IDLE_NANOS = TimeUnit.MINUTES.toNanos(2);
 
-    /**
-     * The default idle timeout while the client has sent only its first request. Most such flows are a single DNS
-     * query.
-     */
+    /** The default idle timeout for a flow that has carried only one request, such as a DNS query. */
     static final long FIRST_IDLE_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     final FlowKey key;

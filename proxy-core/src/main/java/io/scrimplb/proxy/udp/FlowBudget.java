@@ -37,12 +37,10 @@ public final class FlowBudget {
     }
 
     /**
-     * Returns the maximum number of flows that one UDP port may currently have. All ports share one capacity. A port
-     * may use only four fifths of what the other ports are not using, so that a flood on one port leaves room for the
-     * rest.
+     * Returns how many flows one UDP port may have right now. All ports share one capacity. A port may take 80% of what
+     * the other ports leave free, so that a flood cannot use up everything.
      *
-     * <p>The capacity shrinks as connections use more memory, to keep a quarter of the heap budget free. When memory
-     * runs low, flows are therefore evicted before any connection is closed.
+     * <p>TCP traffic has priority over UDP flows: the capacity shrinks as TCP uses more memory.
      *
      * @param own the port's current number of flows
      */

@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
  */
 record FlowKey(InetSocketAddress client, InetSocketAddress local) {
     /**
-     * A random hash multiplier. An attacker could otherwise spoof source addresses that all have the same {@link
-     * InetSocketAddress#hashCode}.
+     * A random multiplier that makes hash codes unpredictable. With the standard {@link InetSocketAddress#hashCode}, an
+     * attacker could cause collisions by spoofing source addresses.
      */
     private static final long SECRET = ThreadLocalRandom.current().nextLong() | 1;
 

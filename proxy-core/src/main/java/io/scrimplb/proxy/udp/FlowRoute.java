@@ -36,12 +36,12 @@ import org.jspecify.annotations.Nullable;
  */
 final class FlowRoute implements DatagramLink.Events {
     /**
-     * How long to wait for an endpoint to answer or refuse a flow's first datagram. After that, the endpoint is assumed
-     * to be reachable. Until then the flow counts as a request in flight, so a deploy waits for it.
+     * How long to wait for a reply or an error after a flow's first datagram. If neither arrives, the endpoint is
+     * assumed to be reachable. Until then, the flow counts as a request in flight.
      */
     static final long SETTLE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** A flow detaches from a draining or removed endpoint once that endpoint has been silent for this long. */
+    /** How long a draining or removed endpoint must be silent before the flow detaches from it. */
     static final long LEAVE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private final Flow flow;
@@ -52,8 +52,8 @@ final class FlowRoute implements DatagramLink.Events {
     private final long number;
 
     /**
-     * The current endpoint, or null if there is none. It is also null if the flow was inherited from a previous process
-     * and this process does not know its endpoint.
+     * The current endpoint, or null if there is none. After a process handover, it is also null if the new process does
+     * not know the flow's endpoint.
      */
     private @Nullable Endpoint endpoint;
 
@@ -78,8 +78,8 @@ final class FlowRoute implements DatagramLink.Events {
     private long openedNanos;
 
     /**
-     * When the flow last had a reason to stay with its endpoint: either the endpoint sent a datagram, or a periodic
-     * check found it still usable. After {@code LEAVE_NANOS} without either, the flow detaches.
+     * When the endpoint last sent a datagram or was seen to be usable. The {@code LEAVE_NANOS} timeout is measured from
+     * this time.
      */
     private long wantedNanos;
 
@@ -107,8 +107,8 @@ final class FlowRoute implements DatagramLink.Events {
             } else if (link == present) {
                 port.dropped(DropReason.CONGESTED);
             } else {
-                // A UDP socket reports a refused datagram on a later send. That has just happened and closed the link,
-                // so the current datagram was not sent. Forward it again.
+                // UDP reports errors late, so this failure belongs to an earlier datagram that the endpoint refused.
+                // The link is now closed. Retry the current datagram.
                 flow.forward(datagram);
             }
         } else if (!backlog.add(datagram)) {
@@ -229,8 +229,8 @@ final class FlowRoute implements DatagramLink.Events {
     }
 
     /**
-     * Records that the endpoint is reachable. Some UDP applications never reply, so it is enough that the endpoint has
-     * not refused the datagrams.
+     * Marks the endpoint as reachable, because it has either replied or not refused any datagram. Some UDP applications
+     * never reply.
      */
     private void settle() {
         settled = true;
@@ -301,8 +301,8 @@ final class FlowRoute implements DatagramLink.Events {
         if (nowNanos - wantedNanos >= LEAVE_NANOS || (health != null && health.isHeld())) {
             leave();
         } else if (health != null && health.has(EndpointFact.LEAVING)) {
-            // The endpoint's cluster member is shutting down and waits for requests in flight, so stop counting this
-            // flow as one. Keep forwarding, because the application may outlive the member.
+            // The backend is shutting down. Stop counting this flow as a request in flight, so that it does not delay
+            // the shutdown. Keep forwarding datagrams, because the application may keep running.
             attempt.end(Outcome.ANSWERED);
         } else if (health != null && endpoint != null && attempt.endpoint() == null) {
             count(endpoint);

@@ -26,8 +26,8 @@ final class FlowTable<F> {
     static final long IN_USE_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     /**
-     * The minimum idle time before a new flow may be evicted in favour of another. This gives the endpoint time to
-     * reply, and limits how many sockets a flood can open per second.
+     * How long a flow must be idle before it can be evicted. The delay gives the endpoint time to reply, and limits how
+     * many sockets a flood can open per second.
      */
     static final long GRACE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
@@ -72,14 +72,16 @@ final class FlowTable<F> {
         (established.size() < room / 4 ? established : probation).put(flow, flow);
     }
 
-    /** Marks a flow as recently used. Returns whether it is established, meaning that new flows cannot evict it. */
+    /** Marks a flow as recently used. Returns true if the flow is established (protected from eviction). */
     boolean used(F flow) {
         return established.get(flow) != null || probation.get(flow) == null;
     }
 
     /**
-     * Marks a flow as established, so that new flows cannot evict it. The number of established flows is limited. At
-     * the limit, an unused flow is demoted to make room. If all are in use, nothing changes.
+     * Tries to mark a flow as established, which protects it from eviction.
+     *
+     * <p>Established flows may fill at most two thirds of the table. At that limit, an idle flow is demoted to make
+     * room. If no flow is idle, this method does nothing.
      */
     void establish(F flow, int room, long nowNanos) {
         F unused = established.size() < room / 3 * 2 ? null : quietFor(established, IN_USE_NANOS, nowNanos);

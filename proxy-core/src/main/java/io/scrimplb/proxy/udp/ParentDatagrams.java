@@ -14,8 +14,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Validates the datagrams on a port reserved for parent load balancers. Each datagram must come from a parent and start
- * with a PROXY header that identifies the client. A tunnel from a parent forwards datagrams through local sockets,
- * which it registers here as trusted sources. Thread-safe.
+ * with a PROXY header that identifies the client. Thread-safe.
+ *
+ * <p>A datagram that travels through a tunnel arrives from a local socket instead of the parent's address. Tunnels
+ * therefore register their sockets here as trusted sources.
  */
 final class ParentDatagrams implements Destination.Sources {
     private final Set<InetSocketAddress> tunnelSources = ConcurrentHashMap.newKeySet();
@@ -42,8 +44,8 @@ final class ParentDatagrams implements Destination.Sources {
     }
 
     /**
-     * Reads the PROXY header and returns the flow key. If the datagram is not from a parent or has no header, counts it
-     * as dropped and returns null.
+     * Returns the flow key from a datagram's PROXY header. Drops the datagram and returns null if the header is missing
+     * or the sender is not a parent load balancer.
      */
     @Nullable
     FlowKey keyOf(DatagramPacket packet, UdpPort port) {

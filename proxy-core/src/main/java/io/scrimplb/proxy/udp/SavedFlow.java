@@ -19,11 +19,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The state of a UDP flow that is handed over to a replacement process.
+ * The state of a UDP flow, saved for a replacement process.
  *
- * @param peer the address to which replies are sent
- * @param socket the local address from which replies are sent
- * @param lasting whether the client has sent more than its first request
+ * @param peer the destination address of replies
+ * @param socket the source address of replies
+ * @param lasting whether the client kept sending after its first request
  */
 record SavedFlow(FlowKey key, InetSocketAddress peer, InetSocketAddress socket, boolean lasting, Route route) {
     /** The first line of the serialized form. It is followed by one line per flow. */
@@ -42,8 +42,8 @@ record SavedFlow(FlowKey key, InetSocketAddress peer, InetSocketAddress socket, 
      */
     record Route(InetSocketAddress endpoint, String member, long number, int descriptor) {
         /**
-         * Returns whether {@code other} is the endpoint that the flow used in the previous process. Each process
-         * assigns its own addresses to tunnelled endpoints, so those are compared by member, host and port instead.
+         * Returns whether {@code other} is the endpoint that the flow used in the previous process. Tunnel addresses
+         * can differ between processes, so tunnelled endpoints are compared by member, host number and port.
          */
         boolean leadsTo(Endpoint other) {
             InetAddress host = other.address().getAddress();

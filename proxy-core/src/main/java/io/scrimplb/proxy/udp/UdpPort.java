@@ -54,8 +54,8 @@ public final class UdpPort implements DatagramService, Sweepable {
     private static final int FIRST_TUNNEL_ROOM = 1_024;
 
     /**
-     * Controls how fast the limit on tunnelled flows grows when more are needed. Each periodic check raises the limit
-     * by {@code 1/TUNNEL_GROWTH_PART} of its value.
+     * Sets the growth rate of the limit on tunnelled flows. With a value of 32, each increase adds 1/32 of the current
+     * limit.
      */
     private static final int TUNNEL_GROWTH_PART = 32;
 
@@ -80,9 +80,9 @@ public final class UdpPort implements DatagramService, Sweepable {
     private long waitingBytes;
 
     /**
-     * Whether the flows have been handed over to a replacement process. If so, this process must not close their
-     * sockets, because the transfer may still be in progress. Nor may it reopen their tunnel streams, which would take
-     * the flows back.
+     * Whether the flows have been handed over to a replacement process. If so, this process must not touch them.
+     * Closing a socket could disrupt the handover, and reopening a tunnel stream would steal a flow from the new
+     * process.
      */
     private boolean handedOver;
 
@@ -150,8 +150,9 @@ public final class UdpPort implements DatagramService, Sweepable {
     }
 
     /**
-     * Checks that a new flow is allowed and makes room for it. Returns its upstream, or null if the datagram is
-     * dropped.
+     * Checks whether a new flow is allowed, and makes room for it.
+     *
+     * @return the flow's upstream, or null if the datagram was dropped
      */
     private @Nullable Upstream admit(FlowKey key, InetSocketAddress sender, int port) {
         Upstream to = closed || handedOver ? null : upstream();
@@ -180,8 +181,8 @@ public final class UdpPort implements DatagramService, Sweepable {
     }
 
     /**
-     * Evicts up to {@code most} flows while the table is full. Returns false if the table is full and no flow could be
-     * evicted.
+     * Evicts flows until the table has room, or until the number of evictions reaches {@code most}. Returns false if
+     * the table is full and no flow could be evicted.
      */
     private boolean makeRoom(int most) {
         int ended = 0;
@@ -235,8 +236,8 @@ public final class UdpPort implements DatagramService, Sweepable {
     /**
      * Records that a flow was just used.
      *
-     * @param lasting whether the client has sent more than its first request, which qualifies the flow for protection
-     *     from eviction
+     * @param lasting true if the client has kept sending after its first request. Such flows can be protected from
+     *     eviction
      */
     void used(Flow flow, boolean lasting) {
         if (!table.used(flow) && lasting) {
@@ -303,8 +304,8 @@ public final class UdpPort implements DatagramService, Sweepable {
     }
 
     /**
-     * Ends some flows to free memory when the memory budget is exhausted. New flows that are still on probation go
-     * first, all at once. If there are none, the less recently used half of the established flows is ended.
+     * Frees memory by ending all flows that are not yet established. If there are no such flows, ends the least
+     * recently used half of the established flows.
      */
     @Override
     public void evict() {
@@ -358,9 +359,8 @@ public final class UdpPort implements DatagramService, Sweepable {
             handedOver = false;
             flows.values().forEach(flow -> flow.route.read(true));
             Set<Integer> unused = new HashSet<>(before.descriptors());
-            // The saved flows are sorted with the most important first. Add them in that order, because the table
-            // protects only its first flows from eviction. Then mark them as used in reverse order, so that the most
-            // important flow is the last to be evicted.
+            // Restore the most important flows first, because only the first flows get protection from eviction. Then
+            // touch the flows in reverse, so that the LRU order also reflects their importance.
             List<Flow> resumed = new ArrayList<>();
             for (SavedFlow one : saved) {
                 Flow flow = resume(one);

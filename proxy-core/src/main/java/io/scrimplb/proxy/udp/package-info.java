@@ -1,13 +1,13 @@
 /**
- * Proxies UDP ports. The datagrams between one client address and one local address form a flow. Each flow has its own
- * socket or tunnel stream to its endpoint.
+ * The UDP proxy. All datagrams between one client address and one local address belong to the same <em>flow</em>. Each
+ * flow reaches its endpoint through a dedicated socket or tunnel stream.
  *
  * <p>{@link io.scrimplb.proxy.udp.UdpPort} reads a port on one event loop. {@code FlowTable} decides which flows to
- * keep, within the {@link io.scrimplb.proxy.udp.FlowBudget} shared by all ports. {@code Flow} is the client side of a
- * flow, and {@code FlowRoute} is the endpoint side.
+ * keep. {@link io.scrimplb.proxy.udp.FlowBudget} limits the flows of all ports together. {@code Flow} handles the
+ * client side, and {@code FlowRoute} the endpoint side.
  *
- * <p>The source address of a datagram is easy to spoof. Flows therefore never count against the limits of a client
- * address, and a new flow never evicts an established flow that is in use.
+ * <p>UDP source addresses are easy to spoof, so two precautions apply. Flows do not count towards per-client limits. A
+ * new flow cannot evict an active, established flow.
  */
 @NullMarked
 package io.scrimplb.proxy.udp;

@@ -25,21 +25,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Manages the successive attempts of one exchange or TCP session to reach an endpoint. Each attempt ends with an {@link
- * Outcome}, which is the only way in which traffic affects the recorded health of endpoints. Confined to one event
- * loop. Instances are reused for the next exchange.
+ * Manages the attempts to reach an endpoint for one HTTP request or TCP session. Each attempt ends with an {@link
+ * Outcome}. Client traffic affects an endpoint's recorded health only through these outcomes.
+ *
+ * <p>Confined to one event loop. An instance is reused for the next request.
  */
 public final class Attempt {
     /**
-     * Once a request has this many connection attempts in progress, it starts no more to endpoints that are known to be
-     * unreachable. Otherwise, during a network outage, each request would try every endpoint at once and exhaust the
-     * file descriptors.
+     * Once a request has three connection attempts in progress, it skips endpoints that are known to be unreachable.
+     * Otherwise, a network outage would make every request try every endpoint, exhausting the file descriptors.
      */
     private static final int MAX_HOPELESS = 3;
 
     /**
-     * Maximum number of times that a request tries again after a connect timeout at an endpoint that is alive but
-     * overloaded. With the default timeout, the attempts add up to one minute.
+     * Maximum number of connect timeouts that a request tolerates from an overloaded endpoint. With the default
+     * timeout, the attempts add up to one minute.
      */
     private static final int MAX_BUSY_CONNECTS = 20;
 
@@ -66,12 +66,12 @@ public final class Attempt {
     private int busyConnects;
 
     /**
-     * The detector to notify when the response arrives, or null if there is none. It is set when a new connection has
-     * to wait, which may mean that idle connections are blocking the endpoint's workers.
+     * If this attempt has reported a late response, the detector that received the report. Otherwise null. The detector
+     * must be told when the response arrives.
      */
     private @Nullable BlockedWorkerDetector awaitedWorker;
 
-    /** Whether the current attempt may last indefinitely, and whether it already counts as a long-lived stream. */
+    /** Whether the current attempt may last indefinitely, as a WebSocket does. */
     private boolean openEnded;
 
     private boolean stream;
@@ -83,8 +83,8 @@ public final class Attempt {
     private @Nullable Endpoint session;
 
     /**
-     * Whether an endpoint is likely to become available soon. This is the case if a child load balancer says so, if a
-     * lost tunnel may reconnect, or if a removed endpoint may have a replacement.
+     * Whether an endpoint is likely to become available soon. For example, a lost tunnel may reconnect, or a removed
+     * endpoint may be replaced. A child load balancer can also report that it expects an endpoint.
      */
     private boolean endpointExpected;
 
@@ -119,7 +119,10 @@ public final class Attempt {
         pick.only(version);
     }
 
-    /** Tells the upstream's balancer about the request or session. Call it between {@link #of} and the first {@link #next}. */
+    /**
+     * Lets the balancer read what it needs from the request, such as a sticky cookie. Call this after setting the
+     * upstream and before picking the first endpoint.
+     */
     public void describe(RequestView request) {
         if (upstream != null) {
             upstream.balancer().read(request, pick);
@@ -127,8 +130,8 @@ public final class Attempt {
     }
 
     /**
-     * Returns the cookie that pins the client to the current endpoint, without the {@code Secure} attribute, or null if
-     * no cookie is needed.
+     * Returns the sticky cookie to set, or null if none is needed. The caller must add the {@code Secure} attribute
+     * where appropriate.
      */
     public @Nullable String cookie() {
         return upstream == null || current == null ? null : upstream.balancer().setCookie(current, pick);
@@ -166,12 +169,10 @@ public final class Attempt {
     }
 
     /**
-     * Returns whether an endpoint may soon be able to take the request. Call this after {@link #next} has found no
-     * endpoint.
+     * Returns whether waiting for an endpoint is worthwhile. Call this after {@link #next} has found no endpoint.
      *
-     * <p>If an endpoint received this request but never responded, the request may have crashed it. Such a request does
-     * not wait for that endpoint to restart. It may still wait for another version or endpoint that is about to take
-     * over.
+     * <p>If an endpoint received the request and never answered, the request itself may have caused a crash. Such a
+     * request may wait for a different endpoint, but not for the crashed endpoint to restart.
      */
     public boolean mayHelpToWait() {
         if (upstream == null || sent.isExhausted()) {
@@ -185,8 +186,10 @@ public final class Attempt {
     }
 
     /**
-     * Checks whether {@code latest}, the application's newest configuration, has an endpoint that this request has not
-     * seen. If so, the request may wait instead of failing, and {@link #recheck} can find the new endpoint.
+     * Checks whether endpoints have been added since this request was routed. If so, the request is allowed to wait for
+     * {@link #recheck} instead of failing.
+     *
+     * @param latest the application's newest configuration
      */
     public void compareWith(Upstream latest) {
         Upstream before = upstream;
@@ -209,8 +212,8 @@ public final class Attempt {
     }
 
     /**
-     * Returns whether the request must stop waiting, because it has timed out, another client has displaced it from the
-     * queue, or the application has failed to start.
+     * Returns whether the request must stop waiting. This happens if the wait has timed out, if the request was evicted
+     * from the queue, or if the application failed to start.
      */
     public boolean hasWaited() {
         noteHold();
@@ -218,9 +221,11 @@ public final class Attempt {
     }
 
     /**
-     * Checks whether a queued request can now get an endpoint from {@code now}, the application's newest configuration.
-     * If so, removes the request from the queue and returns true. Endpoints that the request has already tried are
+     * Removes the request from the queue if an endpoint is available. Endpoints that the request has already tried are
      * considered again, unless they are known to be unreachable.
+     *
+     * @param now the application's newest configuration
+     * @return whether an endpoint is available
      */
     public boolean recheck(Upstream now) {
         of(now);
@@ -229,8 +234,8 @@ public final class Attempt {
         Endpoint found = now.balancer().pick(pick);
         if (found == null
                 || found.state().health().ejection().isUnreachable()
-                // This request has already gone unanswered once, so do not spend a retry on an endpoint that is closing
-                // connections without responding. A background probe will soon show whether that endpoint has stopped.
+                // A request that got no answer has few retries, so do not spend one on an endpoint that keeps dropping
+                // connections.
                 || (sent.isUnanswered() && found.state().health().stall().isBroken())
                 || EndpointChoice.isWorthWaiting(now, pick, found)) {
             return false;
@@ -281,7 +286,7 @@ public final class Attempt {
         return EndpointChoice.of(among, pick, !sent.isUnanswered());
     }
 
-    /** Returns whether this request must queue behind other requests that are already waiting for a full endpoint. */
+    /** Returns whether this request must join the queue so as not to overtake requests that are already waiting. */
     private boolean mustQueue(Upstream among) {
         return pick.tried() == 0 && !wait.hadTurn() && EndpointChoice.mustQueue(among);
     }
@@ -353,10 +358,9 @@ public final class Attempt {
     }
 
     /**
-     * Records that the response or session may go on indefinitely, for example because it has no declared length.
+     * Records that the response or session has no known end. After a few seconds, it will count as a long-lived stream.
      *
-     * @param isStream true to count it as a long-lived stream at once, as for a WebSocket. Otherwise {@link #age} does
-     *     so after a few seconds
+     * @param isStream true to skip that delay, for example for a WebSocket
      */
     public void openEnded(boolean isStream) {
         openEnded = true;
@@ -367,8 +371,8 @@ public final class Attempt {
     }
 
     /**
-     * Counts a session or a response of unknown length as a long-lived stream once it has lasted a few seconds.
-     * Draining does not wait for such streams. Called periodically while the attempt is active.
+     * Called periodically to detect long-lived streams, which draining does not wait for. A response or session counts
+     * as such a stream if it has no known end and has lasted a few seconds.
      */
     public void age(long nowNanos) {
         if (openEnded) {
@@ -377,10 +381,11 @@ public final class Attempt {
     }
 
     /**
-     * Records that the request is still waiting for a response. Called at every sweep.
+     * Records that the request is still waiting for a response. Called periodically by the event loop.
      *
-     * @param askedNanos when the request was fully sent or, if it is incomplete, when its head was sent
-     * @param reused whether the endpoint has responded on this connection before
+     * @param askedNanos when the last byte of the request was sent. During an upload, pass the time when the headers
+     *     were sent
+     * @param reused whether the connection has already carried a response
      */
     public void waiting(long askedNanos, boolean complete, boolean reused) {
         long waitedNanos = loop.now() - askedNanos;
@@ -410,8 +415,9 @@ public final class Attempt {
     }
 
     /**
-     * Returns whether the endpoint's host has become unreachable, and updates the endpoint's health accordingly. {@code
-     * silence} is the kernel's report on whether the host still responds on the request's connection.
+     * Returns whether the endpoint's host has become unreachable, and updates the endpoint's health accordingly.
+     *
+     * @param silence whether the host still responds on this connection, according to the kernel
      */
     public boolean isHostGone(HostSilence silence) {
         if (current != null && silence == HostSilence.NONE) {
@@ -423,8 +429,10 @@ public final class Attempt {
     }
 
     /**
-     * Returns whether a request sent at {@code askedNanos} has waited longer than the application's retry timeout, and
-     * so should be tried on another endpoint. Always false for a request with a sticky session.
+     * Returns whether the retry timeout has expired, so that another endpoint should be tried. Always false for a
+     * sticky session.
+     *
+     * @param askedNanos when the request was sent
      */
     public boolean isRetryDue(long askedNanos) {
         Duration limit =
@@ -451,8 +459,9 @@ public final class Attempt {
         if (endpoint == session && !stopped) {
             return false;
         }
-        // Decide whether to connect to another endpoint in parallel. The delay may be just a lost packet, so do not
-        // resort to an unhealthy or unchecked endpoint unless the slow one seems to have stopped.
+        // Connecting is slow, so consider trying a second endpoint in parallel. Do not resort to an unhealthy or
+        // unchecked endpoint unless the first endpoint seems to be down. The delay may be nothing more than a lost
+        // packet.
         Standing least = opening >= MAX_HOPELESS ? Standing.UNHEALTHY : Standing.UNREACHABLE;
         Standing best = pick.bestStanding(among.endpoints());
         return best.isAtLeast(least) && (stopped || best.isAtLeast(Standing.DOUBTED) || best == Standing.UNREACHABLE);
@@ -467,8 +476,8 @@ public final class Attempt {
     }
 
     /**
-     * Records a successful connection to {@code endpoint}, and attributes the rest of the attempt to it. When several
-     * connections are opened in parallel, the winner may not be the endpoint that was selected last.
+     * Records a successful connection, and makes {@code endpoint} the current endpoint. The current endpoint can change
+     * here if several connections were being opened in parallel.
      */
     public void connected(Endpoint endpoint, long tookNanos) {
         endpoint.state().connected(loop.now());
@@ -532,9 +541,10 @@ public final class Attempt {
     }
 
     /**
-     * Ends the current attempt because a child load balancer has declined the request without processing it. Ending an
-     * attempt normally wakes a queued request, but this method does not. The woken request would be declined too and
-     * would wake the next, in a busy loop.
+     * Ends the current attempt after a child load balancer has declined to process the request.
+     *
+     * <p>No queued request is woken. The child would decline that request too, which would wake another, and so on in a
+     * busy loop.
      *
      * @param soon whether the child expects to have an endpoint soon
      */

@@ -25,17 +25,16 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
     private static final int MAX_IDLE = 1024;
 
     /**
-     * The pool size from which a new connection replaces the oldest idle one. A request may need a new connection
-     * although the pool is not empty, for example because the pooled ones are reserved for other clients.
+     * Once a pool has reached this size, opening a new connection closes the oldest idle connection.
      *
-     * <p>The pool must not keep growing in that case. On many servers, even an idle connection occupies one of only 150
-     * to 200 workers.
+     * <p>A client cannot use connections that are reserved for other clients, so the pool would otherwise keep growing.
+     * Many servers dedicate a worker to each idle connection, and have only 150 to 200 workers.
      */
     private static final int MAX_PASSED_OVER = 32;
 
     /**
-     * The idle time after which a pooled connection may be closed to make room for a new one. The connection may be
-     * reserved for another client, but an active client would have reused it by then.
+     * The minimum idle time before a pooled connection may be closed to make room for a new one. This lets an active
+     * client keep its reserved connections between requests.
      */
     private static final long REPLACEABLE_NANOS = 1_000_000_000L;
 
@@ -47,21 +46,20 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
 
     /**
      * The maximum number of idle connections with an {@linkplain Connection#isWide enlarged} receive buffer. Without
-     * this limit, a slow client with many requests could be given many of these connections, fill their buffers, and
-     * exceed the per-client limit on kernel memory.
+     * this cap, one slow client could fill many large buffers with unread responses and exceed the per-client limit on
+     * kernel memory.
      */
     private static final int MAX_WIDE_PER_LOOP = 8;
 
     /**
-     * The idle timeout. It is safely below that of application servers, which is usually 60 s or more and sometimes 30
-     * s.
+     * The idle timeout for pooled connections. It should be shorter than the endpoint's own timeout, which is typically
+     * at least 30 seconds.
      */
     public static final long MAX_IDLE_NANOS = 25_000_000_000L;
 
     /**
-     * Limits how many connections are closed instead of pooled because a {@link BlockedWorkerDetector} suspects that
-     * they would block the endpoint. The limit applies per sweep and amounts to 100 per second, which keeps a false
-     * alarm cheap.
+     * Limits how fast idle connections are closed to free an endpoint's workers, in case the {@link
+     * BlockedWorkerDetector} is wrong. The limit is per sweep, and amounts to 100 connections per second.
      */
     private static final int MAX_UNWANTED = 25;
 
@@ -81,12 +79,11 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
         boolean isClean();
 
         /**
-         * Returns the client for which this connection is reserved, or null if any client may use it. Compare the
-         * result with {@code equals}.
+         * Returns the client that has reserved this connection, or null if any client may use it. Compare the result
+         * with {@code equals}.
          *
-         * <p>Sending a request body reserves the connection, to prevent request smuggling. If the endpoint leaves part
-         * of the body unread, it takes those bytes as the start of the next request. That must not happen to another
-         * client's request.
+         * <p>Sending a request body reserves the connection. This prevents request smuggling, in which an endpoint
+         * mistakes leftover body bytes for the start of another client's request.
          */
         @Nullable
         Object owner();
@@ -122,13 +119,14 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
     }
 
     /**
-     * Takes a connection from the pool. A connection becomes reserved for a client once that client sends a request
-     * body on it. To keep reservations few, a request with a body prefers a connection that its client has already
-     * reserved. Other requests prefer an unreserved connection.
+     * Takes a connection from the pool.
      *
-     * @param sender identifies the client, as in {@link Connection#owner}
+     * <p>Sending a request body reserves a connection for that client. So a request with a body prefers a connection
+     * that its client has already reserved. Other requests prefer an unreserved connection.
+     *
+     * @param sender identifies the client; see {@link Connection#owner}
      * @param maxIdleNanos the longest acceptable idle time
-     * @return null if there is no suitable connection
+     * @return a connection, or null if none is suitable
      */
     public @Nullable C take(EndpointState endpoint, Object sender, boolean hasBody, long nowNanos, long maxIdleNanos) {
         List<C> pool = pools.get(endpoint);
@@ -166,10 +164,10 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
     }
 
     /**
-     * Returns whether to close the oldest idle connection. Called when a request cannot use any pooled connection.
+     * Decides whether to close the oldest idle connection before opening a new connection.
      *
-     * <p>Every client that sends a request body reserves a connection for itself. Unless old connections are closed,
-     * the pool grows with each such client. On many servers, each pooled connection occupies a worker.
+     * <p>A connection that has carried a request body is reserved for the same client. Such connections would otherwise
+     * accumulate in the pool, and each may tie up a worker on the endpoint.
      */
     private boolean shouldMakeRoom(EndpointState endpoint, List<C> pool, long nowNanos) {
         return pool.size() >= MAX_PASSED_OVER

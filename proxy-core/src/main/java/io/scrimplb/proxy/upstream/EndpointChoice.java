@@ -11,21 +11,21 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Selects an endpoint for a request. The balancer makes the initial choice, which this class overrides when it is
- * better to use another endpoint or to wait.
+ * Selects an endpoint for a request. The balancer proposes an endpoint. This class may accept it, choose another, or
+ * make the request wait.
  */
 public final class EndpointChoice {
     /**
-     * The maximum number of stalled endpoints to skip in one selection. If this many are stalled, the problem is not
-     * with individual endpoints, so looking further would not help.
+     * The maximum number of stalled endpoints to skip in one selection. Reaching the limit suggests that the whole
+     * application is stalled, so looking further would not help.
      */
     private static final int MAX_PASSED_OVER = 8;
 
     private EndpointChoice() {}
 
     /**
-     * Asks the balancer for an endpoint, skipping stalled endpoints if an equally suitable alternative exists. Modifies
-     * only the pick and the balancer's position.
+     * Asks the balancer for an endpoint. A stalled endpoint is skipped if an equally suitable alternative exists. The
+     * only side effects are updating {@code pick} and advancing the balancer.
      *
      * @param mayWait whether the request may wait for an endpoint that is healthy but full
      * @return null if there is no endpoint or the request should wait
@@ -58,9 +58,9 @@ public final class EndpointChoice {
     }
 
     /**
-     * Returns whether the request should wait instead of using {@code found}. This is the case if {@code found} has a
-     * known problem, and a better endpoint is only temporarily unavailable because it is full, paused, asleep or
-     * awaiting its health check.
+     * Returns whether the request should wait for a better endpoint than {@code found}. Waiting is considered only if
+     * {@code found} has a known problem. The better endpoint must be expected back soon: it may be full, paused, asleep
+     * or awaiting a health check.
      */
     static boolean isWorthWaiting(Upstream among, Pick pick, Endpoint found) {
         if (found.fit()) {
@@ -97,9 +97,8 @@ public final class EndpointChoice {
     }
 
     /**
-     * Returns whether {@code endpoint} is awaiting its first health check, and the request can afford to wait for the
-     * result. The check must have been requested recently, the queue timeout must be long enough, and the queue must
-     * have room.
+     * Returns whether the request can wait for the endpoint's first health check. The check must be pending, but not
+     * overdue. The request queue must also have room and a long enough timeout.
      */
     private static boolean isBeingChecked(Upstream among, Pick pick, Endpoint endpoint) {
         long patienceNanos = among.limits().maxWait().toNanos() / 2;
@@ -110,8 +109,9 @@ public final class EndpointChoice {
     }
 
     /**
-     * Returns whether an endpoint may become available if the request waits. This is the case if some endpoints are
-     * full, paused, asleep or out of service, or were reachable a moment ago and are probably restarting.
+     * Returns whether waiting might get the request an endpoint. Waiting can help if an endpoint is full, paused,
+     * asleep or temporarily out of service. It can also help if an endpoint has only just become unreachable, since it
+     * is probably restarting.
      */
     public static boolean mayHelpToWait(Upstream among, Pick pick, long nowNanos) {
         if (awaitsRelease(among, pick)) {
@@ -135,13 +135,13 @@ public final class EndpointChoice {
                 return true;
             }
         }
-        // Waiting may help in two cases. Either the application has no endpoints apart from standby versions, so one
-        // may appear at any moment. Or it has an endpoint that was not tried yet and may become usable.
+        // Waiting helps in two cases. The active versions may have no endpoints yet, or an endpoint that we have not
+        // tried may become usable.
         return among.endpoints().size() == otherVersions
                 || pick.tried() + unusable < among.endpoints().size();
     }
 
-    /** Returns whether a new request must queue behind other requests that are already waiting for a full endpoint. */
+    /** Returns whether a new request must join the queue, because earlier requests are still waiting for capacity. */
     public static boolean mustQueue(Upstream among) {
         return among.isLimited() && !among.balancer().binds() && among.queue().isBusy();
     }

@@ -30,10 +30,10 @@ public final class EndpointTrials {
     private volatile Consumer<Endpoint> sleeperWanted = endpoint -> {};
 
     /**
-     * An endpoint that is suspected of failing.
+     * An endpoint that may be failing. If it is {@linkplain EjectionReason#SILENT unresponsive}, it will be probed.
+     * Otherwise, its errors will be compared with the errors of the other endpoints.
      *
-     * @param suspicion the suspected fault. For {@link EjectionReason#SILENT}, the endpoint is probed. For any other
-     *     fault, its errors are compared with the other endpoints' errors
+     * @param suspicion the suspected fault
      */
     public record Case(Upstream upstream, Endpoint endpoint, EjectionReason suspicion) {}
 
@@ -121,7 +121,7 @@ public final class EndpointTrials {
         }
     }
 
-    /** @param listener called on an event loop when an endpoint that declares an application version is ejected */
+    /** @param listener called on an event loop when a versioned endpoint is ejected */
     public void onVersionEjected(Runnable listener) {
         versionEjected = listener;
     }
@@ -141,8 +141,8 @@ public final class EndpointTrials {
     }
 
     /**
-     * Passes each endpoint that has come under suspicion since the last call to {@code action}, which should find out
-     * whether it is really failing.
+     * Calls {@code action} for each newly suspected endpoint. The action should check whether the endpoint has really
+     * failed.
      */
     public void takeOpen(Consumer<Case> action) {
         for (Case next = open.poll(); next != null; next = open.poll()) {

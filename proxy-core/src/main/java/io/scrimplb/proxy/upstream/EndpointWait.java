@@ -7,9 +7,10 @@ import java.net.InetAddress;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks one request's wait in the {@link RequestQueue} of its application. A request may re-enter the queue if other
- * requests take the available endpoint first. Its timeout runs from the first entry. Confined to one event loop.
- * Instances are reused for the next request.
+ * Tracks a request while it waits for an endpoint in its application's {@link RequestQueue}. A request that is woken
+ * may find the endpoint already taken and have to queue again. This does not restart its timeout.
+ *
+ * <p>Confined to one event loop. An instance is reused for the next request.
  */
 final class EndpointWait {
     private final Loop loop;
@@ -26,8 +27,8 @@ final class EndpointWait {
     private boolean hadTurn;
 
     /**
-     * Whether the request has waited for a paused or sleeping endpoint. Such a request gets a longer timeout and a
-     * higher queue limit. These still apply after the endpoint has resumed, because the backlog takes time to clear.
+     * Whether the request has waited for a paused or sleeping endpoint. Such a request gets a longer timeout and may
+     * join a longer queue. The flag stays set after the endpoint resumes, because the backlog takes time to clear.
      */
     private boolean held;
 
@@ -40,7 +41,7 @@ final class EndpointWait {
         client = address;
     }
 
-    /** Records that the request is waiting for a paused or sleeping endpoint, which allows it to wait longer. */
+    /** Extends the request's queue timeout, because its endpoint is paused or asleep. */
     void held() {
         held = true;
     }
@@ -73,8 +74,7 @@ final class EndpointWait {
     }
 
     /**
-     * Returns whether the request has already been released from the queue once. It then need not line up again behind
-     * the requests that are still waiting.
+     * Returns whether the request has already waited its turn in the queue. If so, it may go ahead of queued requests.
      */
     boolean hadTurn() {
         return hadTurn;

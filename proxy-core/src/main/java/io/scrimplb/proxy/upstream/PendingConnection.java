@@ -1,6 +1,6 @@
 package io.scrimplb.proxy.upstream;
 
-/** A connection to an endpoint that is being opened for an exchange or a TCP session. */
+/** An unfinished attempt to connect to an endpoint, on behalf of a request or TCP session. */
 public interface PendingConnection {
     /** Signals that the connection is no longer needed. */
     void abandon();

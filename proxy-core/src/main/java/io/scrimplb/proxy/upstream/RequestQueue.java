@@ -16,11 +16,12 @@ import org.jspecify.annotations.Nullable;
  * <p>Clients take turns, so that a client with many requests cannot starve the others (start-time fair queueing; Goyal,
  * Vin and Cheng, SIGCOMM 1996). Each client's requests are served in arrival order.
  *
- * <p>If a request arrives at a full queue, the client with the most entries loses its newest one to make room. That
- * client must have at least two more entries than the new request's client; otherwise the new request is rejected.
+ * <p>When the queue is full, the arriving client is compared with the client that has the most queued requests. If they
+ * differ by at least two requests, the busier client's newest request is evicted. Otherwise the arriving request is
+ * rejected.
  *
  * <p>Code that makes an endpoint available calls {@link #wake}. A wake-up can be premature or get lost, so queued
- * requests also check for an endpoint at every sweep of their event loop.
+ * requests also check for an endpoint periodically.
  */
 public final class RequestQueue {
     private final ConcurrentSkipListSet<Waiter> places = new ConcurrentSkipListSet<>();
@@ -35,10 +36,10 @@ public final class RequestQueue {
     private final AtomicLong served = new AtomicLong();
 
     /**
-     * The queue state of one client.
+     * The queue state of one client. The queue is served in numbered rounds, with one request per client in each round.
      *
-     * @param places the number of the client's queued requests, at least 1
-     * @param turn the number of the round-robin round in which the client's newest request will be served
+     * @param places how many requests the client has queued, at least 1
+     * @param turn the round in which the client's newest request will be served
      */
     private record Share(int places, long turn) {}
 
@@ -106,9 +107,9 @@ public final class RequestQueue {
     /**
      * Adds a request to the queue.
      *
-     * @param wakeUp called on the event loop when an endpoint may be available or the request is displaced
+     * @param wakeUp called on the event loop when an endpoint may be available, or when the request is evicted
      * @param client identifies the client; see {@link io.scrimplb.proxy.transport.ClientAddresses#network}
-     * @param before the request's previous entry, whose position it keeps, or null for a new request
+     * @param before null for a new request. A requeued request passes its old waiter to keep its position
      * @param max the capacity of the queue
      * @return null if the queue is full
      */
@@ -142,9 +143,11 @@ public final class RequestQueue {
     }
 
     /**
-     * Tries to make room in the full queue for a request from {@code client}, and returns whether it succeeded. The
-     * client with the most queued requests loses its newest one. It must have at least two more than {@code client}, or
-     * the two would just trade places.
+     * Tries to make room in a full queue by evicting the busiest client's newest request. For the eviction to be fair,
+     * the busiest client must have at least two more requests queued than {@code client} has.
+     *
+     * @param client the client that wants to queue a request
+     * @return whether a request was evicted
      */
     private boolean displace(long client) {
         Share own = shares.get(client);

@@ -32,8 +32,8 @@ final class RetryState {
     }
 
     /**
-     * Returns whether the request may stop waiting for its current endpoint and be retried. If so, the retry is charged
-     * to the retry budget. Call {@link #failed} when abandoning the endpoint.
+     * Tries to reserve a retry for a request whose endpoint is slow to respond. Returns true on success. The caller
+     * must call {@link #failed} when it then abandons the endpoint.
      */
     boolean mayGiveUp(Upstream among, long nowNanos) {
         return pay(among, unanswered + 1, nowNanos);

@@ -77,7 +77,11 @@ public record Upstream(
             RetryBudget retries,
             AtomicInteger cursor,
             long sinceNanos) {
-        /** Returns the state of a new application in a proxy with this number of event loops. */
+        /**
+         * Creates the state of a new application.
+         *
+         * @param loops the number of event loops in the proxy
+         */
         public static State create(String name, int loops) {
             return new State(
                     new ApplicationCounters(name, loops),
@@ -154,13 +158,13 @@ public record Upstream(
     }
 
     /**
-     * Returns whether a request or connection that was queued under an {@code earlier} configuration of this upstream
-     * may continue under this one.
+     * Returns whether requests that were queued under the {@code earlier} configuration may continue under this
+     * configuration. Both of the following must hold:
      *
-     * <p>The connection settings must be the same, because the request is already encoded.
-     *
-     * <p>The request has passed only the old access checks. There must therefore be no new filter, index file or
-     * fallback file that would need another check.
+     * <ul>
+     * <li>The connection settings are unchanged. Queued requests have already been encoded for the old settings.
+     * <li>No additional access checks are needed. A new filter, index file or fallback file can require such checks.
+     * </ul>
      */
     public boolean takesOverFrom(Upstream earlier) {
         return connection().equals(earlier.connection())
@@ -170,19 +174,18 @@ public record Upstream(
     }
 
     /**
-     * Returns whether an endpoint may replace the requested path with one that the proxy cannot predict from {@link
-     * #substitutes}. This is true if an endpoint is a child load balancer, which has its own rewrites, or if no
-     * endpoint is known yet.
+     * Returns whether an endpoint might rewrite paths in ways that the proxy does not know. True if there are no
+     * endpoints yet, or if an endpoint is a child load balancer.
      *
-     * <p>To keep protected paths from being served this way, the proxy lists the permitted paths in a request header.
+     * <p>In these cases, the proxy adds a request header that restricts which paths may be served.
      */
     public boolean hasUnknownSubstitutes() {
         return levelsBelow > 0 || endpoints.isEmpty();
     }
 
     /**
-     * Returns whether any endpoint {@linkplain Endpoint#mayChangePath may serve a different path} from the one
-     * requested, such as an index file.
+     * Returns whether any endpoint may rewrite the requested path, for example to serve an index file. See {@link
+     * Endpoint#mayChangePath}.
      */
     public boolean mayChangePath() {
         return endpoints.stream().anyMatch(Endpoint::mayChangePath);
@@ -227,8 +230,8 @@ public record Upstream(
     }
 
     /**
-     * Returns the reasons why requests currently avoid {@code endpoint}, each with the time at which it arose. An
-     * endpoint of a standby version is not reported as {@code WAITING} while traffic has failed over to it.
+     * Returns the reasons why {@code endpoint} is being avoided, each with its start time. A standby endpoint has the
+     * reason {@code WAITING}, unless traffic has failed over to it.
      */
     public Map<EndpointFact, Instant> facts(Endpoint endpoint) {
         Map<EndpointFact, Instant> facts = endpoint.state().health().facts();

@@ -1,28 +1,29 @@
 package io.scrimplb.proxy.workaround;
 
 /**
- * Decides whether an uploading client is so far away that it needs a larger flow-control window than the initial one.
+ * Decides whether a client's latency is high enough to need a larger upload window.
  *
- * <p>The window is not simply made large for everybody because of a bug in libcurl 7.88, which ships with Debian 12: it
- * may send data twice if a write fills its socket buffer. That happens with a large window on a connection with low
- * latency, where send buffers stay small.
+ * <p>Large windows are withheld from low-latency clients because of a bug in Debian 12's libcurl 7.88. That version may
+ * send data twice when its socket buffer fills up. Low-latency clients have small socket buffers, so a large window
+ * would trigger the bug.
  *
- * <p>Remove this class when the long-term support of Debian 12 has ended, or when Debian 12 has a libcurl without this
- * bug.
+ * <p>Remove this class when Debian 12 fixes the bug or reaches the end of its long-term support.
  *
- * <p>Times are {@link System#nanoTime()}. Not thread-safe.
+ * <p>Times are {@link System#nanoTime()} values. Not thread-safe.
  */
 public final class ClientDistance {
     /**
-     * A client with a shorter round-trip time than this never gets a larger flow-control window. The initial window
-     * already lets it upload at more than 250 Mbit/s, and such short measurements mostly reflect thread scheduling.
+     * Clients with a round-trip time below 2 ms never get a larger flow-control window. The initial window already lets
+     * them upload at over 250 Mbit/s. Besides, such short times cannot be measured reliably.
      */
     private static final long NEAR_NANOS = 2_000_000;
 
     /**
-     * Controls how many round trips must be measured before a client counts as distant. A short delay needs more
-     * measurements, because its cause may be a busy machine rather than distance. The number needed is (this value /
-     * round-trip time) squared: 3 at 50 ms, 19 at 20 ms, and 289 at 5 ms.
+     * Controls how many measurements must agree before a client counts as high-latency. Short delays need more
+     * evidence, because a busy machine can cause them too.
+     *
+     * <p>The number is {@code (CERTAIN_NANOS / roundTripTime)^2}. For example, a 50 ms round trip needs 3 measurements,
+     * and a 5 ms round trip needs 289.
      */
     private static final double CERTAIN_NANOS = 85_000_000;
 
@@ -34,17 +35,18 @@ public final class ClientDistance {
     private long roundBytes;
 
     /**
-     * How many bytes flow control still allowed the client to send when the current round-trip measurement began.
-     * Negative before the first measurement.
+     * The client's remaining flow-control window at the start of the current round-trip measurement. Negative before
+     * the first measurement.
      */
     private int creditBytes = -1;
 
     private boolean far;
 
     /**
-     * Records received data, and uses it to measure the client's round-trip time. Each measurement starts by noting the
-     * client's remaining flow-control window, and ends when the first byte beyond that window arrives. The client could
-     * send that byte only after receiving a WINDOW_UPDATE, so the elapsed time is at least one round trip.
+     * Records received data, in order to measure the client's round-trip time.
+     *
+     * <p>We time how long the client takes to send more than its current flow-control window. To do so, the client
+     * needs a WINDOW_UPDATE from us, which takes at least one round trip.
      *
      * @param windowBytes the client's remaining window after this data
      * @param roundTripNanos the connection's round-trip time, or 0 if unknown

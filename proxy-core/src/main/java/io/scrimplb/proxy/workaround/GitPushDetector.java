@@ -15,9 +15,9 @@ import java.util.stream.Stream;
  */
 public final class GitPushDetector {
     /**
-     * The user agent of Git in Debian 12. The bugs are in libcurl, but Git does not send its libcurl version, so the
-     * exact Git version is matched instead. Other versions are left alone, because they may not fall back to HTTP/1.1
-     * when asked.
+     * The user agent of Debian 12's Git, which uses a libcurl with HTTP/2 bugs. We match the Git version because Git
+     * does not send the libcurl version. The match must be exact: other Git versions might fail when told to retry over
+     * HTTP/1.1.
      */
     private static final String AGENT = "git/2.39.5";
 

@@ -4,17 +4,16 @@ import io.scrimplb.proxy.http.RequestHead;
 import io.scrimplb.proxy.routing.ProxyContext;
 
 /**
- * Decides when to send the first GOAWAY on an HTTP/2 or HTTP/3 connection that has to close. Runs on the connection's
- * event loop.
+ * Decides when to send the first GOAWAY while closing an HTTP/2 or HTTP/3 connection. Runs on the connection's event
+ * loop.
  *
- * <p>If a GOAWAY arrives just as Chromium starts a request, that request fails and is not retried. A browser is least
- * likely to start a request while it waits for its only outstanding response. Browsers therefore get the GOAWAY just
- * before such a response, or after a timeout if there is none.
+ * <p>If a GOAWAY arrives just as a request starts, Chromium fails the request and does not retry. For browsers, the
+ * proxy therefore delays the GOAWAY until exactly one response is pending, or until a timeout expires.
  *
- * <p>Other HTTP/2 clients get the GOAWAY immediately. The browser timing would harm some of them: the Java 17 client
- * fails every request whose response follows a GOAWAY.
+ * <p>Other HTTP/2 clients get the GOAWAY immediately, because the delayed timing makes requests fail in the Java 17
+ * client.
  *
- * <p>Remove the browser timing when all supported versions of Chromium retry such a request on a new connection.
+ * <p>Remove this workaround when all supported versions of Chromium retry on a new connection.
  */
 public final class GoAwayTiming {
     private boolean identified;
@@ -34,8 +33,8 @@ public final class GoAwayTiming {
     }
 
     /**
-     * Returns whether to send the GOAWAY just before the response that is about to be written. This is the case for a
-     * browser's only outstanding response, because the browser is then least likely to be starting another request.
+     * Returns whether to send GOAWAY just before the next response. True if the client is a browser that is waiting for
+     * exactly one response. Such a browser is unlikely to be starting a new request.
      *
      * @param streams the number of open streams on the connection
      */
@@ -44,13 +43,16 @@ public final class GoAwayTiming {
     }
 
     /**
-     * Returns whether the GOAWAY can be put off no longer. For a browser, it is delayed for a limited time, in the hope
-     * of sending it just before a response. The first call starts that time.
+     * Returns whether the GOAWAY cannot be delayed any longer.
      *
-     * <p>An unused connection always gets time for its first request, which some clients would not send after a GOAWAY.
+     * <p>For a browser, the GOAWAY is best sent just before a response. The first call starts a timeout for such a
+     * response.
+     *
+     * <p>An unused connection is given time for its first request, because some clients would abandon the request after
+     * a GOAWAY.
      *
      * @param used whether the connection has carried a request
-     * @param idleNanos how long the connection has had no open stream, or 0 if a stream is open
+     * @param idleNanos how long the connection has been idle, or 0 if a stream is open
      * @param nowNanos the current {@link System#nanoTime()}
      */
     public boolean isOverdue(ProxyContext context, boolean used, long idleNanos, long nowNanos) {

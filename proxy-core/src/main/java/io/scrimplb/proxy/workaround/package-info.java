@@ -1,6 +1,6 @@
 /**
- * Workarounds for bugs in specific clients. Each class names the client, describes its bug, and states when the class
- * can be removed. These classes only make decisions, which the protocol packages carry out.
+ * Workarounds for bugs in specific clients. Each class documents the client, the bug, and when the workaround can be
+ * removed. The classes here decide what to do, and the protocol packages do it.
  */
 @NullMarked
 package io.scrimplb.proxy.workaround;

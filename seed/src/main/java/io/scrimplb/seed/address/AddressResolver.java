@@ -8,7 +8,10 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 
-/** Finds the address that this member publishes. Thread-safe. Only {@code ec2} blocks, for a few seconds at most. */
+/**
+ * Finds the address that this member publishes. Thread-safe. The EC2 resolver may block for a few seconds; the other
+ * resolvers do not block.
+ */
 public interface AddressResolver {
     /** The values that {@link #parse} accepts, for messages. */
     String FORMS = "auto, ipv4, ipv6, interface:NAME, static:ADDR, ec2, dummy";
@@ -20,7 +23,10 @@ public interface AddressResolver {
      */
     InetAddress resolve() throws AddressException;
 
-    /** Like {@link #parse(String, Environment)}, using the environment of this process. */
+    /**
+     * Returns the resolver with the given name, using this process's environment; see {@link #parse(String,
+     * Environment)}.
+     */
     static AddressResolver parse(String text) throws AddressException {
         return parse(text, Environment.system());
     }

@@ -30,9 +30,8 @@ import java.util.stream.Stream;
 /** The IP addresses of this machine. Reads the interfaces on every call, which takes well under a millisecond. */
 public final class HostAddresses {
     /**
-     * An address outside any local network, used to find this host's outgoing address. Connecting a UDP socket to it
-     * makes the kernel pick the default route's source address, without sending a packet. It is reserved for
-     * documentation.
+     * A dummy remote address, from a range reserved for documentation. Connecting a UDP socket to this address sends no
+     * packet, but reveals the source address of this host's default route.
      */
     private static final String FAR_IPV4 = "192.0.2.1";
 
@@ -212,13 +211,12 @@ public final class HostAddresses {
     }
 
     /**
-     * Sorts an interface's addresses so that the host's own address comes before a virtual IP, which may move to
-     * another host.
+     * Sorts an interface's addresses so that virtual IPs come after the permanent address.
      *
-     * <p>A virtual IPv4 address is added later, and Java lists the newest first, so the IPv4 order is reversed. A
-     * virtual IPv6 address is recognized by being marked as deprecated.
+     * <p>In IPv4, virtual IPs are the newest addresses, which Java lists first. In IPv6, virtual IPs are marked as
+     * deprecated.
      *
-     * @param deprecated the IPv6 addresses that the kernel avoids as source addresses, as 32 hex digits each
+     * @param deprecated the deprecated IPv6 addresses, as 32 hex digits each
      */
     static List<InetAddress> ownFirst(List<InetAddress> listed, Set<String> deprecated) {
         Deque<InetAddress> ipv4 = new ArrayDeque<>();

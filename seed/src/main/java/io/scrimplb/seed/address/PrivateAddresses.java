@@ -25,9 +25,13 @@ public final class PrivateAddresses {
     }
 
     /**
-     * Returns the default bind address for a cluster without a secret. This is the source address of the default route
-     * if it is private, otherwise this machine's first private address, and otherwise loopback. Addresses of virtual
-     * bridges are tried last.
+     * Returns the default bind address for a cluster without a secret. The choices, in order of preference, are:
+     *
+     * <ol>
+     * <li>the source address of the default route, if that address is private
+     * <li>this machine's first private address, with virtual bridges considered last
+     * <li>the loopback address
+     * </ol>
      */
     public static InetAddress firstPrivate() {
         return HostAddresses.defaultRoute(StandardProtocolFamily.INET)

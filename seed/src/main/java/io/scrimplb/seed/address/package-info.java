@@ -1,8 +1,6 @@
 /**
- * Finds the addresses of this machine: the one that a load balancer publishes, and the one that the cluster port binds
- * to by default.
- *
- * <p>Interfaces are read on every call, because a network may come up late or change.
+ * Finds this machine's addresses, for publishing as a seed and for binding the cluster port. Results are not cached,
+ * because a network may come up late or change.
  */
 @NullMarked
 package io.scrimplb.seed.address;

@@ -80,8 +80,8 @@ public final class BoundedHttpClient {
     /**
      * A complete response.
      *
-     * @param body at most {@link BoundedHttpClient#MAX_BYTES} + 1 bytes; a body of exactly that length exceeded the
-     *     limit and may be truncated
+     * @param body the body. An oversized body is cut off one byte past {@link BoundedHttpClient#MAX_BYTES}, so callers
+     *     can detect it by its length
      */
     public record Reply(int status, HttpHeaders headers, byte[] body) {
         /** Returns the first value of the named header. */

@@ -20,15 +20,17 @@ public final class IpLiteral {
             return Optional.empty();
         }
         try {
-            // Put IPv6 text in brackets, so that Java never treats a malformed address as a host name and looks it up
-            // in DNS.
+            // The brackets stop Java from doing a DNS lookup on a malformed IPv6 address.
             return Optional.of(InetAddress.getByName(bare.indexOf(':') < 0 ? bare : "[" + bare + "]"));
         } catch (UnknownHostException e) {
             return Optional.empty();
         }
     }
 
-    /** Returns the canonical form of an IPv6 address, or a host name in lower case. */
+    /**
+     * Normalizes a host for comparison. IPv6 addresses are converted to canonical form, and host names are converted to
+     * lower case.
+     */
     public static String canonical(String text) {
         String bare = withoutBrackets(text.strip());
         return bare.indexOf(':') < 0

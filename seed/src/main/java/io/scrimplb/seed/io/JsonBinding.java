@@ -42,34 +42,50 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Converts records to JSON and back. Immutable and thread-safe.
+ * Converts records to and from JSON. Immutable and thread-safe. Types are mapped as follows:
  *
  * <ul>
- *   <li>A record is an object. Its fields have the names of the components in kebab case, and the same order.
- *   <li>An enum constant is its name in kebab case. Reading also accepts the name as it is written in Java.
- *   <li>A value that is declared as a sealed interface is the object of its record, with the record's name in the field {@code type}.
- *   <li>A {@code List} or {@code Set} is an array, and a {@code Map} is an object. They are unmodifiable after reading.
- *   <li>An {@code Instant} is a string as in RFC 3339, a {@code Duration} is a number of milliseconds, and a {@code byte[]} is Base64.
- *   <li>A {@code JsonNode} is passed through. Any other type needs a conversion; see {@link #with}.
+ * <li>A record becomes an object. Components keep their order, and their names are converted to kebab case.
+ * <li>An enum constant becomes its name in kebab case. The Java spelling is also accepted as input.
+ * <li>For a sealed interface, an extra {@code type} field names the implementing record.
+ * <li>A {@code List} or {@code Set} becomes an array, and a {@code Map} becomes an object. Parsed collections are
+ * unmodifiable.
+ * <li>An {@code Instant} becomes an RFC 3339 string.
+ * <li>A {@code Duration} becomes a number of milliseconds.
+ * <li>A {@code byte[]} becomes a Base64 string.
+ * <li>A {@code JsonNode} is passed through.
+ * <li>Other types need a custom conversion; see {@link #with}.
  * </ul>
  *
- * <p>An empty {@code Optional}, a null and a {@code double} that is not finite are left out when writing. When reading, an absent or null
- * field gives an empty {@code Optional}, an empty collection, {@code false}, or null for a {@code @Nullable} component. All other fields are
- * required. Unknown fields are ignored, so that a later version can add some. Values are never coerced: {@code "1"} is not a number.
+ * <p>The output omits nulls, empty optionals and non-finite numbers.
  *
- * <p>A record checks its own limits by throwing {@link IllegalArgumentException} from its constructor. The size of a document is limited by
- * the {@link JsonTrees} that parses it.
+ * <p>In the input, optionals and collections default to empty, booleans to false, and {@code @Nullable} components to
+ * null. All other fields are required. A JSON null counts as a missing field. Unknown fields are ignored for forward
+ * compatibility. Values are never coerced: {@code "1"} is not a number.
  *
- * <p>Three of Jackson's annotations are honoured on components: {@link JsonProperty} for another name or to require a collection, {@link JsonUnwrapped}, and {@link
- * JsonInclude} with {@code ALWAYS} (writes null) or {@code NON_DEFAULT} (leaves out zero, false, and an empty string or collection, and reads
- * an absent field as that). Jackson's own {@code ObjectMapper} is not used because it takes 8 MB of memory, and jackson-jr reads neither {@code
- * Optional} nor sealed types and accepts a document in which required fields are missing.
+ * <p>To reject invalid values, a record's constructor throws {@link IllegalArgumentException}. {@link JsonTrees}
+ * enforces the document size limits.
+ *
+ * <p>Components may use three Jackson annotations:
+ *
+ * <ul>
+ * <li>{@link JsonProperty} renames a field or makes a collection required.
+ * <li>{@link JsonUnwrapped} inlines a nested record.
+ * <li>{@link JsonInclude} supports two modes. {@code ALWAYS} writes nulls. {@code NON_DEFAULT} omits zero, false and
+ * empty values, and restores them when reading.
+ * </ul>
+ *
+ * <p>We avoid Jackson's {@code ObjectMapper} because it takes 8 MB of memory. The smaller jackson-jr does not support
+ * optionals, sealed types or required fields.
  */
 public final class JsonBinding {
     /** The default binding, which supports the types listed in the class documentation. */
     public static final JsonBinding STANDARD = new JsonBinding(Map.of(), false);
 
-    /** Marks a list, set or map whose invalid elements are skipped instead of failing the whole document. */
+    /**
+     * Makes the reader skip invalid elements of a list, set or map. By default, one invalid element fails the whole
+     * document.
+     */
     @Retention(RetentionPolicy.RUNTIME)
     @Target(ElementType.FIELD)
     public @interface SkipInvalid {}
@@ -112,7 +128,7 @@ public final class JsonBinding {
         return new JsonBinding(all, zeroForAbsent);
     }
 
-    /** Returns a binding that reads an absent number as 0 and an absent string as empty, for files that may lack such fields. */
+    /** Returns a lenient binding, in which missing numbers default to 0 and missing strings to "". */
     public JsonBinding withZeroForAbsent() {
         return new JsonBinding(conversions, true);
     }
@@ -286,7 +302,7 @@ public final class JsonBinding {
                         read(NODES.textNode(field.getKey()), argument(type, 0)),
                         read(field.getValue(), argument(type, 1)));
             } catch (JsonBindingException e) {
-                // Identify the entry in the error by position instead of by key, because the key is untrusted text.
+                // Map keys are untrusted text, so the error message gives the entry's index instead.
                 if (!skipInvalid) {
                     throw e.withParent("[" + map.size() + "]");
                 }
@@ -308,8 +324,8 @@ public final class JsonBinding {
     }
 
     /**
-     * Reads a record whose fields are inlined in the enclosing object. An {@code Optional} record is empty if its first
-     * field is absent.
+     * Reads a {@code @JsonUnwrapped} record from the enclosing JSON object. An optional record counts as absent if its
+     * first field is missing.
      */
     private Object readUnwrapped(JsonNode object, Type type) {
         boolean absent = rawClass(type) == Optional.class
@@ -480,8 +496,8 @@ public final class JsonBinding {
     }
 
     /**
-     * A component of a record. Its value is read from the field instead of through the accessor method, because Java 17
-     * generates an extra class for each method that is often called by reflection.
+     * A record component. We read the field directly, because frequent reflective calls to an accessor make Java 17
+     * generate an extra class.
      */
     private record Property(
             String name, Type type, Field field, JsonInclude.Include inclusion, boolean unwrapped, boolean nullable) {

@@ -3,8 +3,9 @@ package io.scrimplb.seed.io;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A JSON value does not fit the type that {@link JsonBinding} was asked to read. The message names the field, as in {@code
- * entries[2].name: must be a string}. It quotes nothing from the document unless a record's constructor does so.
+ * Thrown when {@link JsonBinding} cannot convert a JSON value to the requested type. A typical message is {@code
+ * entries[2].name: must be a string}. The binder never quotes the value, but an error from a record's constructor
+ * might.
  */
 public final class JsonBindingException extends IllegalArgumentException {
     private static final long serialVersionUID = 1;
@@ -13,7 +14,7 @@ public final class JsonBindingException extends IllegalArgumentException {
     public enum Kind {
         /** A required field is absent or null. */
         MISSING,
-        /** The value has another JSON type than the field needs, or is a number out of range. */
+        /** The value has the wrong JSON type, or is a number that is out of range. */
         WRONG_TYPE,
         /** The value was refused for another reason, for example by a record's constructor. */
         INVALID
@@ -60,8 +61,13 @@ public final class JsonBindingException extends IllegalArgumentException {
     }
 
     /**
-     * Returns the expected type for {@link Kind#WRONG_TYPE}, such as {@code a string}, and the reason for {@link
-     * Kind#INVALID}, such as {@code is not a known value}. It is empty for {@link Kind#MISSING}.
+     * Returns details that depend on the kind of error.
+     *
+     * <ul>
+     * <li>{@link Kind#WRONG_TYPE}: the expected type, such as "a string".
+     * <li>{@link Kind#INVALID}: the reason, such as "is not a known value".
+     * <li>{@link Kind#MISSING}: an empty string.
+     * </ul>
      */
     public String detail() {
         return detail;

@@ -51,8 +51,8 @@ public final class JsonErrorText {
     private JsonErrorText() {}
 
     /**
-     * A pattern for a parser message and its replacement, which may refer to the pattern's groups. Positions are
-     * written as {@code line:column}.
+     * A search-and-replace rule for the parser's error messages. The replacement may refer to capture groups. Positions
+     * in messages have the form {@code line:column}.
      */
     private record Translation(Pattern pattern, String replacement) {
         Translation(String regex, String replacement) {

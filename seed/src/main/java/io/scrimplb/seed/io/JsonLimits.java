@@ -10,14 +10,14 @@ import com.fasterxml.jackson.core.StreamReadConstraints;
  */
 public final class JsonLimits {
     /**
-     * Maximum number of JSON tokens in one application's settings. Even settings that are filled to their size limit
-     * with IP networks need only half as many.
+     * Maximum number of JSON tokens in one application's settings. A maximum-length list of IP networks uses half of
+     * this limit.
      */
     public static final int SETTINGS_TOKENS = 4_096;
 
     /**
-     * Token limit for a message from a member, enough for 500 applications with 100 domains each. The resulting tree
-     * takes about 5 MB.
+     * Maximum number of JSON tokens in a cluster message. This allows 500 applications with 100 domains each, which
+     * take about 5 MB once parsed.
      */
     public static final int MESSAGE_TOKENS = 65_536;
 

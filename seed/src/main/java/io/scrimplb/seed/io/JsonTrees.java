@@ -74,7 +74,7 @@ public final class JsonTrees {
         return readTree(json, 0, json.length);
     }
 
-    /** Parses a document from part of an array. Returns a missing node if it is empty. */
+    /** Parses JSON from a range of a byte array. Empty input yields a {@code MissingNode}. */
     public JsonNode readTree(byte[] json, int offset, int length) throws IOException {
         try (JsonParser parser = factory.createParser(json, offset, length)) {
             return document(parser);

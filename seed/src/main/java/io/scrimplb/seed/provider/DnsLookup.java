@@ -26,7 +26,7 @@ import javax.naming.directory.InitialDirContext;
  * hosts file and applies search domains.
  */
 final class DnsLookup {
-    /** Timeout of the first attempt. It doubles with each retry, for a total of 7 s. */
+    /** Timeout for the first attempt. The two retries wait 2 s and 4 s. */
     private static final Duration INITIAL_TIMEOUT = Duration.ofSeconds(1);
 
     private static final String ATTEMPTS = "3";

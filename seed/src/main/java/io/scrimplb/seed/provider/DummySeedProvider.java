@@ -5,8 +5,8 @@ import io.scrimplb.seed.SeedProvider;
 import java.util.List;
 
 /**
- * A provider that has no seeds and publishes nothing. It is for load balancers whose address is configured manually on
- * the backends.
+ * A provider that has no seeds and publishes nothing. A load balancer can use it if the backends are configured with
+ * the load balancer's address.
  */
 final class DummySeedProvider implements SeedProvider {
     @Override

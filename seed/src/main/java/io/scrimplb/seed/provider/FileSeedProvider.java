@@ -31,14 +31,14 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * Keeps the seed object in a file, usually in a folder that several machines share. If the configured path is a folder,
- * the file is named {@value #DEFAULT_NAME}. A missing file counts as an object without seeds.
+ * Stores the seed list in a file, usually on a shared file system. If the configured path is a folder, the file name is
+ * {@value #DEFAULT_NAME}. A missing file counts as an empty list.
  *
- * <p>Readers never see a half-written object, because a write replaces the file by renaming. A lock serializes the
- * writers. A write based on outdated content fails with a conflict, so no entry is lost.
+ * <p>Writers take a lock and replace the file atomically. A write fails if the file has changed since the writer read
+ * it.
  *
- * <p>If locks do not work on a shared file system, two writes within milliseconds of each other can lose an entry. The
- * entry is restored when its owner publishes again.
+ * <p>On file systems without working locks, simultaneous writes can lose an address. The address reappears the next
+ * time its load balancer publishes it.
  */
 final class FileSeedProvider implements SeedProvider, SeedStore {
     static final String DEFAULT_NAME = "scrimplb.json";

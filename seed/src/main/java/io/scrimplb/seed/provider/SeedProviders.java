@@ -13,7 +13,7 @@ import java.util.TreeSet;
 
 /** Creates seed providers from their configuration. Only the classes of the chosen type are loaded. */
 public final class SeedProviders {
-    /** Maps each provider type to the keys that its {@code provider-config} may contain, in alphabetical order. */
+    /** The allowed {@code provider-config} keys for each provider type. Each list is sorted alphabetically. */
     public static final Map<String, List<String>> KEYS = Map.of(
             "dns", List.of("name", "port"),
             "dummy", List.of(),

@@ -1,4 +1,4 @@
-/** The seed providers, one class for each type, except {@code s3}, which has a package of its own. */
+/** The seed providers, one class per type. The {@code s3} provider is in a separate package. */
 @NullMarked
 package io.scrimplb.seed.provider;
 

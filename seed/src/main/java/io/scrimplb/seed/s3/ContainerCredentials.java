@@ -14,7 +14,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Fetches the credentials of a container's role. ECS provides a relative URI for this, and EKS a full URI and a token.
+ * Fetches AWS credentials for a container's role. On ECS, they are fetched from a relative URI. On EKS, they are
+ * fetched from a full URI with a token.
  */
 final class ContainerCredentials implements CredentialsChain.Source {
     private static final String ECS = "http://169.254.170.2";

@@ -9,8 +9,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Looks for credentials in the same order as AWS tools: environment, profile files, container role, instance role.
- * Takes the first that is configured.
+ * Gets AWS credentials from the first configured source. Like the AWS tools, it tries the environment, the profile
+ * files, the container role and the instance role, in that order.
  */
 final class CredentialsChain {
     private static final String ROLES = "iam/security-credentials/";

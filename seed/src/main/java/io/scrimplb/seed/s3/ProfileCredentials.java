@@ -13,9 +13,11 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Credentials from {@code ~/.aws/credentials} and {@code ~/.aws/config}, or the files that
- * {@code AWS_SHARED_CREDENTIALS_FILE} and {@code AWS_CONFIG_FILE} name. Takes the profile {@code AWS_PROFILE}, or
- * {@code default}. Profiles that need another service or a command to get credentials are refused.
+ * Reads credentials from {@code ~/.aws/credentials} and {@code ~/.aws/config}. The variables {@code
+ * AWS_SHARED_CREDENTIALS_FILE} and {@code AWS_CONFIG_FILE} override these paths.
+ *
+ * <p>{@code AWS_PROFILE} selects the profile; if it is unset, the profile named "default" is used. A profile is
+ * rejected if it gets its credentials from another service or a command.
  */
 final class ProfileCredentials implements CredentialsChain.Source {
     private static final String ACCESS = "aws_access_key_id";

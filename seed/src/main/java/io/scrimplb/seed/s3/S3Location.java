@@ -46,8 +46,8 @@ record S3Location(String bucket, String key, String region, URI object) {
             throw new SeedConfigException(
                     "provider s3 needs 'region', such as eu-west-1 (or AWS_REGION in the environment)");
         }
-        // By default, put the bucket name in the URL's path if the endpoint is custom or the name contains a dot. As
-        // part of the host name, a dotted bucket name would not match Amazon's wildcard certificate.
+        // Default to path-style URLs for custom endpoints and for bucket names that contain a dot. As part of a host
+        // name, a dotted bucket name would not match Amazon's wildcard certificate.
         boolean pathStyle = config.bool("path-style", endpoint.isPresent() || bucket.indexOf('.') >= 0);
         URI base = endpoint.orElseGet(() -> URI.create(
                 "https://s3." + region.get() + ".amazonaws.com" + (region.get().startsWith("cn-") ? ".cn" : "")));

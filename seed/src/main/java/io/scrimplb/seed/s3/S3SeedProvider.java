@@ -22,11 +22,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the seed object in S3 or an S3-compatible store. A write succeeds only if the object's ETag is unchanged since
- * it was read.
+ * Stores the seed list in S3 or a compatible service. Writes are conditional on the ETag, so that concurrent changes
+ * are not overwritten.
  *
- * <p>If the store does not support this check (status 501), later writes omit it. Concurrent writes can then erase a
- * load balancer's entry until it next publishes its address.
+ * <p>If the service does not support conditional writes (status 501), plain writes are used instead. A race can then
+ * drop a load balancer from the list until its next update.
  */
 public final class S3SeedProvider implements SeedProvider, SeedStore {
     private static final Logger log = LoggerFactory.getLogger(S3SeedProvider.class);

@@ -1,6 +1,6 @@
 /**
- * Seeds in an object in Amazon S3 or an S3-compatible store. Sends requests with the JDK's HTTP client, signs them with
- * the signer of the AWS SDK, and finds credentials in the same places as AWS tools.
+ * Stores the seed list in Amazon S3 or a compatible service. Requests are signed by the AWS SDK and sent by the JDK's
+ * HTTP client. Credentials come from the standard AWS locations.
  */
 @NullMarked
 package io.scrimplb.seed.s3;

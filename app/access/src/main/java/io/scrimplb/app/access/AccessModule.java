@@ -83,7 +83,7 @@ public final class AccessModule implements FeatureModule {
                 return auth.bind(console.bind(spec));
             }
         });
-        // Stop the console and authentication after the proxy, which uses them until its last client is gone.
+        // Stop the proxy first. It needs the console and authentication features until its last client disconnects.
         balancer.stopping().after(balancer.proxyShutdown(), console, auth);
     }
 

@@ -37,10 +37,7 @@ public final class AuthFeature implements Feature {
         });
     }
 
-    /**
-     * Returns {@code spec} with working authentication filters. The incoming spec contains only the settings of each
-     * {@code auth} filter, which the proxy cannot run.
-     */
+    /** Returns a copy of the spec, with all {@code auth} settings turned into executable filters. */
     public synchronized ProxySpec bind(ProxySpec spec) {
         if (filters == null && !closed && spec.upstreams().stream().anyMatch(AuthFeature::isGuarded)) {
             filters = new AuthFilters(context.get());

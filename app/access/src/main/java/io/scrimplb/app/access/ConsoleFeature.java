@@ -34,8 +34,10 @@ public final class ConsoleFeature implements Feature {
     private boolean closed;
 
     /**
-     * @param pages supplies the admin pages; not called until all features have been opened
-     * @param bindAgain updates the proxy, which calls {@code bind} again and thereby rebuilds the console's filters
+     * Creates the feature.
+     *
+     * @param pages supplies the admin pages; called only after all features have opened
+     * @param bindAgain reconfigures the proxy in order to rebuild the console's filters
      */
     ConsoleFeature(
             Supplier<LoadBalancerConfig> settings,
@@ -68,8 +70,8 @@ public final class ConsoleFeature implements Feature {
     }
 
     /**
-     * Creates a single-use link that logs an operator in to the console. Returns empty if the admin address is
-     * disabled. Requires a cluster secret.
+     * Creates a single-use console login link with operator access. Returns empty if the admin address is disabled.
+     * Requires a cluster secret.
      */
     public Optional<CompletableFuture<String>> operatorLink() {
         return admin.address().map(sessions::operatorLink);

@@ -1,4 +1,7 @@
-/** Passwords, forward auth, OpenID Connect, bans and shared rate limits. {@link io.scrimplb.app.access.AccessModule} adds them to the program. */
+/**
+ * Password and OpenID Connect logins, external authentication services, bans and cluster-wide rate limits. {@link
+ * io.scrimplb.app.access.AccessModule} registers these features.
+ */
 @NullMarked
 package io.scrimplb.app.access;
 

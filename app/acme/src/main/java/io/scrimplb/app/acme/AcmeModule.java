@@ -25,8 +25,8 @@ public final class AcmeModule implements FeatureModule {
 
     @Override
     public void addTo(BalancerCore balancer) {
-        // Remember the settings from startup, because changes to the acme section must take effect only after a
-        // restart. The ACME service is created lazily, so it could otherwise pick up values from a reloaded file.
+        // Capture the settings now. The ACME service may be created after a reload, but changes to the acme section
+        // must wait for a restart.
         LoadBalancerConfig started = balancer.settings();
         var acme = new AutomaticCertificates(
                 balancer.config()::tls,

@@ -25,7 +25,7 @@ import java.util.concurrent.Executor;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Announces the applications of a backend to its load balancers, and drains them when it stops. Thread-safe. */
+/** Announces a backend's applications to the load balancers, and drains the applications at shutdown. Thread-safe. */
 final class BackendApplications implements BackendCore.Applications, Announcer.Audience, Feature {
     private static final Logger log = LoggerFactory.getLogger(BackendApplications.class);
 
@@ -55,8 +55,8 @@ final class BackendApplications implements BackendCore.Applications, Announcer.A
         }
         backend.add(applications);
         backend.starting().before(Features.OTHERS, applications.hosted.tunnels());
-        // Start this feature last, because it opens the tunnels. A tunnel must refuse connections to the admin API, and
-        // that address is not known until the admin server has started.
+        // Open the tunnels last. They must block access to the admin server, and its address is known only after the
+        // server has started.
         backend.starting().last(applications);
         backend.leaving().before(backend.cluster(), applications);
     }
@@ -79,10 +79,7 @@ final class BackendApplications implements BackendCore.Applications, Announcer.A
         }
     }
 
-    /**
-     * Waits for the requests in flight to finish, and only then closes the tunnels, because those requests may be using
-     * them.
-     */
+    /** Drains the requests first and then closes the tunnels, which the requests may still need. */
     @Override
     public void leave() {
         try {

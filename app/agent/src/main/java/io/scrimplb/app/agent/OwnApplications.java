@@ -41,8 +41,8 @@ final class OwnApplications implements Announcer.Audience, MembershipEvents, Fea
     private final HostedApplications hosted;
 
     /**
-     * Logs why load balancers reject this machine's applications. The rejections do not appear in this process's
-     * problem list, because the rejecting load balancer already lists them.
+     * Logs the reason when a load balancer rejects one of this machine's applications. Only the rejecting load balancer
+     * lists it as a problem.
      */
     private final RefusalReports refusals = new RefusalReports();
 
@@ -93,10 +93,7 @@ final class OwnApplications implements Announcer.Audience, MembershipEvents, Fea
                 .anyMatch(application -> application.listenPort() == null);
     }
 
-    /**
-     * Waits for the requests that the other load balancers have sent through tunnels to the applications of this
-     * machine.
-     */
+    /** Waits for tunnelled requests from other load balancers to finish. */
     @Override
     public boolean drain(Duration limit) {
         return hosted.tunnels().drain(limit);
@@ -109,8 +106,8 @@ final class OwnApplications implements Announcer.Audience, MembershipEvents, Fea
     }
 
     /**
-     * Waits for the port probe, so that the registry knows the applications' addresses before the first client
-     * connects.
+     * Waits until the applications' listening addresses have been found. The registry needs them before the first
+     * client connects.
      */
     @Override
     public void start() {
@@ -136,8 +133,8 @@ final class OwnApplications implements Announcer.Audience, MembershipEvents, Fea
         // for a tunnel that this machine never opens.
         joined.announce(none ? announcement.via(null, announcement.applications(), TunnelMode.OFF) : announcement);
         hadAny = hadAny || !announcement.applications().isEmpty();
-        // Pass the announcement to this load balancer's own registry too. Skip the one that says it is leaving, because
-        // it needs its routes until its last clients are served.
+        // Also pass the announcement to the local registry, except during shutdown. This load balancer must keep its
+        // routes until its last clients have been served.
         if (hadAny && !announcement.leaving()) {
             // The local registry gets the applications' loopback addresses. TunnelMode.AUTO tells the registry that the
             // addresses are valid only on this machine.

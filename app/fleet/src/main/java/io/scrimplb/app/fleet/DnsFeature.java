@@ -26,8 +26,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Starts the {@link DnsService} on demand, so that its classes are loaded only if needed. It is needed if this load
- * balancer publishes DNS records, or once a heartbeat arrives from another one that does. Thread-safe.
+ * Starts the {@link DnsService} on demand, to avoid loading its classes unnecessarily. The service starts if this load
+ * balancer publishes DNS records, or when a DNS heartbeat arrives from a peer. Thread-safe.
  */
 public final class DnsFeature implements Feature, OwnNameServers {
     private static final Logger log = LoggerFactory.getLogger(DnsFeature.class);
@@ -43,8 +43,8 @@ public final class DnsFeature implements Feature, OwnNameServers {
     private volatile long cachedUntilNanos = System.nanoTime();
 
     /**
-     * @param cluster not called before {@link #start}
-     * @param ready whether this load balancer can serve clients
+     * @param cluster supplies the cluster membership; not needed until this feature starts
+     * @param ready reports whether this load balancer can serve clients
      */
     public DnsFeature(
             LoadBalancerConfig config,
@@ -116,8 +116,8 @@ public final class DnsFeature implements Feature, OwnNameServers {
     }
 
     /**
-     * Returns whether this load balancer is able to take the virtual IP's traffic. Its name server, if it has one, must
-     * be answering. Its proxy must be ready too, unless the load balancer is used only as a name server.
+     * Returns whether this load balancer is ready for traffic on the virtual IP. Checks the proxy and the name server,
+     * as far as they are in use.
      */
     public boolean canServe() {
         boolean onlyDns = dns.server().isPresent() && !dns.handOut();
@@ -140,11 +140,10 @@ public final class DnsFeature implements Feature, OwnNameServers {
     }
 
     /**
-     * Removes this load balancer from the DNS answers, and computes how long resolvers may still have its address
-     * cached.
+     * Removes this load balancer from DNS, and records when the cached answers will expire.
      *
-     * <p>Call this before the load balancer reports itself as not ready. After that, it is assumed to be out of DNS
-     * already, and shutdown would not wait for the caches to expire.
+     * <p>Call this before reporting "not ready". Otherwise the load balancer is assumed to be out of DNS already, and
+     * shutdown does not wait for the caches.
      */
     @Override
     public void leave() {
@@ -158,10 +157,7 @@ public final class DnsFeature implements Feature, OwnNameServers {
         }
     }
 
-    /**
-     * Blocks until this load balancer's address should have expired from the caches of DNS resolvers. Call this after
-     * {@link #leave} has removed the address from DNS.
-     */
+    /** Blocks until cached DNS answers with this load balancer's address have expired. Call {@link #leave} first. */
     public void awaitResolvers() {
         try {
             TimeUnit.NANOSECONDS.sleep(cachedUntilNanos - System.nanoTime());

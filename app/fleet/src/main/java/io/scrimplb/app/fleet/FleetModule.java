@@ -73,12 +73,12 @@ public final class FleetModule implements FeatureModule {
 
         balancer.starting().before(balancer.readiness(), orchestrator);
         balancer.leaving().first(orchestrator);
-        // On shutdown, leave DNS first and report "not ready" second. In the opposite order, the DNS feature would
-        // assume that the address was already unlisted, and would not wait for resolver caches to expire.
+        // On shutdown, leave DNS before reporting "not ready". In the opposite order, the DNS feature would think that
+        // our address was already gone, and would not wait for DNS caches to expire.
         balancer.leaving().before(balancer.readiness(), dns);
         balancer.leaving().after(balancer.readiness(), virtualIp, Feature.onLeave(dns::awaitResolvers), tree);
-        // Stop these features first, so that the load balancer still counts as ready when it hands its DNS entry and
-        // virtual IP to a replacement process.
+        // Stop these features first. They hand the DNS entry and virtual IP to a replacement process, and that must
+        // happen while this load balancer is still ready.
         balancer.stopping().first(orchestrator, dns, virtualIp);
     }
 

@@ -1,4 +1,7 @@
-/** DNS, the virtual IP, trees, the orchestrator and PostgreSQL. {@link io.scrimplb.app.fleet.FleetModule} adds them to the program. */
+/**
+ * Support for DNS, virtual IPs, load balancer trees, the orchestrator and PostgreSQL. {@link
+ * io.scrimplb.app.fleet.FleetModule} registers these features.
+ */
 @NullMarked
 package io.scrimplb.app.fleet;
 

@@ -15,7 +15,7 @@ import java.util.List;
 
 /** The feature modules of the program. To add or remove one, change this list and {@code app/features/pom.xml}. */
 public final class ScrimpModules {
-    /** All modules, in the order in which they are added to a role and their configuration keys are listed. */
+    /** All modules. The order determines how they are initialized and how their configuration keys are listed. */
     public static final List<FeatureModule> ALL = List.of(
             new AgentModule(),
             new AcmeModule(),
@@ -35,7 +35,7 @@ public final class ScrimpModules {
         return new ConfigSchema(sections);
     }
 
-    /** Returns the module that serves directories. If there is no such module, only Unix sockets can be served. */
+    /** Returns the module that provides the file server, or a stub if there is no such module. */
     public static DirectoryServers.Provider directoryServers() {
         for (FeatureModule module : ALL) {
             if (module instanceof DirectoryServers.Provider provider) {

@@ -1,4 +1,7 @@
-/** Metrics, the access log, history, alerts, the doctor and the console. {@link io.scrimplb.app.monitoring.MonitoringModule} adds them to the program. */
+/**
+ * Metrics, access logging, traffic history, alerts, {@code scrimp doctor} and the web console. {@link
+ * io.scrimplb.app.monitoring.MonitoringModule} registers these features.
+ */
 @NullMarked
 package io.scrimplb.app.monitoring;
 

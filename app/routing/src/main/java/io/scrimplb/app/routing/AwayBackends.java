@@ -18,16 +18,16 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Tells the other load balancers about backends that have left the cluster but whose applications still serve requests.
- * Thread-safe.
+ * Replicates the list of absent backends. An absent backend has left the cluster, but its applications are still
+ * running. Thread-safe.
  *
- * <p>A load balancer that joins later never hears from such a backend. Without this class, it would return 404 for
- * those applications, or know only a version that has not been rolled out yet.
+ * <p>A new load balancer can learn about absent backends only from this list. Without it, requests for their
+ * applications would get a 404 or go to the wrong version.
  */
 public final class AwayBackends implements Feature, TableStorage<SavedBackend> {
     /**
-     * Interval at which the list of absent backends is replicated again. Sending the list once is not enough: a message
-     * may be lost, or a backend may die just before a new load balancer asks that backend for its announcement.
+     * How often to replicate the list of absent backends. Repetition makes up for lost messages. It also covers a
+     * backend that dies just as a new load balancer is joining.
      */
     private static final Duration REPEAT = Duration.ofSeconds(5);
 
@@ -40,8 +40,8 @@ public final class AwayBackends implements Feature, TableStorage<SavedBackend> {
     public AwayBackends(
             RegistryAccess control, Peers peers, Roster roster, Codec<List<SavedBackend>> codec, Worker worker) {
         this.control = control;
-        // Replication compares entries by a hash, which needs to cover only the backend's address. A backend that has
-        // left announces nothing new, but its address can still change when another load balancer verifies it.
+        // Use the hash of the backend's address as the entry's version. Only the address can change after a backend has
+        // left, which happens when another load balancer supplies a verified address.
         this.definition = TableDefinition.of(
                         "away-backends",
                         codec,

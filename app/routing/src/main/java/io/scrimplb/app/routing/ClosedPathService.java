@@ -35,17 +35,17 @@ import java.util.concurrent.CompletableFuture;
 /**
  * Saves the {@linkplain ClosedPath closed paths} to disk and replicates them between load balancers. Thread-safe.
  *
- * <p>A closed path is a route of an application with access filters, such as a password. Whenever that application is
- * missing, the route answers 503, so that its requests cannot fall through to an application without those filters.
+ * <p>A closed path is a route protected by access filters, such as a password. If the route's application goes missing,
+ * requests get a 503 instead of falling through to an unprotected application.
  */
 public final class ClosedPathService implements Feature, TableStorage<ClosedPath> {
     /**
-     * Defines the table that replicates {@code ClosedPath} entries between load balancers.
+     * Defines how closed paths are replicated between load balancers.
      *
-     * <p>Entries are fetched from a peer again only after its table has changed. Otherwise, an entry discarded here to
-     * resolve a conflict would keep coming back from peers that still have it.
+     * <p>A peer's table is fetched only when it has changed. Otherwise, entries that lost a conflict here would be
+     * fetched over and over.
      *
-     * <p>The codec uses lambdas instead of {@link Codec#of}, so that the JSON binding is loaded only on first use.
+     * <p>The codec uses lambdas so that the JSON binding is loaded lazily.
      */
     private static final TableDefinition<ClosedPath> DEFINITION = TableDefinition.of(
                     "closed-paths",
@@ -65,7 +65,7 @@ public final class ClosedPathService implements Feature, TableStorage<ClosedPath
     /**
      * The JSON form of a {@code ClosedPath}, used in the file and in cluster messages.
      *
-     * @param rights what the token of the application's owner allows, or empty if there are no restrictions
+     * @param rights the permissions of the application's owner, or empty if the owner is unrestricted
      */
     private record Line(
             String name,
@@ -118,10 +118,7 @@ public final class ClosedPathService implements Feature, TableStorage<ClosedPath
     private List<ClosedPath> shared = List.of();
     private boolean publishing;
 
-    /**
-     * @param registry the registry. Once the control loop has started, it is accessed directly only on the control
-     *     thread
-     */
+    /** @param registry confined to the control thread once the control loop has started */
     public ClosedPathService(
             RegistryAccess control, Registry registry, Peers peers, Roster roster, SavedStates files, Worker worker) {
         this.control = control;
@@ -144,11 +141,10 @@ public final class ClosedPathService implements Feature, TableStorage<ClosedPath
     }
 
     /**
-     * Upgrades the state left by an older Scrimp version, which did not record the paths to block when an application
-     * with access filters disappears. If no such records exist, they are rebuilt from the saved announcements of the
-     * backends.
+     * Rebuilds the closed paths from saved backend announcements, unless some closed paths are already known. This
+     * supports upgrades from versions that did not save them.
      *
-     * <p>Call this method after {@link #open} and before the control loop starts.
+     * <p>Call this after {@link #open} and before the control loop starts.
      */
     public void takeOver(RegistryPolicy policy, SavedBackends backends) {
         if (registry.closedPaths().isEmpty()) {

@@ -22,8 +22,8 @@ import java.util.stream.Stream;
 /** Builds the problem reports that explain why an endpoint is failing and how to fix it. Stateless. */
 public final class EndpointProblems {
     /**
-     * Name of the problem parameter that identifies the endpoint. The value is initially the endpoint's address, and is
-     * replaced once the endpoint's display name is known.
+     * The key under which a problem names its endpoint. The value starts out as an address and is later replaced with a
+     * display name.
      */
     public static final String ENDPOINT = "endpoint";
 
@@ -57,8 +57,8 @@ public final class EndpointProblems {
     }
 
     /**
-     * Returns one problem per failing endpoint. If an endpoint appears in several arguments, the most specific
-     * explanation wins: {@code refused}, then {@code unhealthy}, then {@code failing}.
+     * Returns one problem per failing endpoint. An endpoint may be listed more than once. The order of precedence is
+     * then {@code refused}, {@code unhealthy}, {@code failing}.
      */
     static Map<String, Problem> causes(
             Map<String, Set<String>> refused, List<FailingEndpoint> failing, List<UnhealthyEndpoint> unhealthy) {
@@ -94,16 +94,15 @@ public final class EndpointProblems {
     }
 
     /**
-     * Returns the problem of an endpoint to which no connection can be made.
+     * Returns the problem to report for an unreachable endpoint.
      *
-     * @param here whether the application is known to run on this machine
-     * @param refused whether its host is known to have refused the connection, which rules out a packet filter
+     * @param here true if the application is known to run on this machine
+     * @param refused true if the connection was actively refused, rather than dropped by a packet filter
      */
     public static Problem unreachable(
             String application, String label, InetSocketAddress address, boolean here, boolean refused) {
         InetAddress host = address.getAddress();
-        // A remote application may be unreachable because it listens only on loopback. That cannot be the cause for a
-        // local or tunneled application, so simply report a closed port.
+        // Local and tunneled applications may listen on loopback, so do not advise changing the listen address.
         if (here || TunnelAddress.is(host) || PortWatch.isLocal(host)) {
             return RoutingProblem.PORT_CLOSED.about(application, label);
         }
@@ -113,7 +112,7 @@ public final class EndpointProblems {
                         application, label, host.getHostAddress(), address.getPort());
     }
 
-    /** Returns whether {@code cause} is one of the problems that say that connecting to an endpoint fails. */
+    /** Returns whether the problem is a failure to connect to an endpoint. */
     public static boolean isUnreachable(Problem cause) {
         return Stream.of(
                         RoutingProblem.PORT_CLOSED,

@@ -43,8 +43,8 @@ public final class PlacementAnswers implements MembershipEvents {
     }
 
     /**
-     * Answers an inquiry, unless the proxy has not caught up with the registry or too many inquiries are queued. The
-     * member retries if it gets no answer.
+     * Answers an inquiry. No answer is sent if the queue is full, or if the proxy is not yet using the latest routes.
+     * The member then asks again.
      */
     @Override
     public void inquired(Member member, Inquiry inquiry) {
@@ -66,10 +66,10 @@ public final class PlacementAnswers implements MembershipEvents {
     }
 
     /**
-     * Handles a {@code scrimp remove} request to unblock the paths of an application.
+     * Unblocks an application's paths on behalf of {@code scrimp remove}.
      *
-     * <p>Until the change is on disk, the requesting member stays in {@code waiting} and its retries are ignored. A
-     * retry would find the paths already unblocked in memory and report success too early.
+     * <p>Success must not be reported until the change is on disk. In the meantime, the member stays in the {@code
+     * waiting} collection, so its retries get no answer.
      */
     private void reopen(Registry registry, Member member, Inquiry inquiry) {
         Optional<List<ClosedPath>> removals = registry.removals(member, inquiry.application());

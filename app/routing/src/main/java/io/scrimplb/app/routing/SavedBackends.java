@@ -39,17 +39,15 @@ public final class SavedBackends {
     static final Duration MAX_AGE = Duration.ofHours(1);
 
     /**
-     * Limits how long ago a saved backend may have left the cluster and still be restored. A running load balancer
-     * forgets a departed backend after the same time.
+     * How long a saved backend may have been absent from the cluster and still be restored. A running load balancer
+     * forgets absent backends after the same time.
      */
     static final Duration MAX_UNSEEN = RegistryPolicy.Retention.defaults().away();
 
     /** Minimum time between two writes. */
     private static final Duration PAUSE = Duration.ofSeconds(2);
 
-    /**
-     * Interval at which the file is rewritten even without changes, so that the next run does not reject it as too old.
-     */
+    /** How often an unchanged file is rewritten. A file that is too old would be ignored at the next startup. */
     private static final Duration REFRESH = Duration.ofMinutes(5);
 
     /** Maximum total size of the saved announcements, in UTF-8 bytes. Backends that do not fit are omitted. */
@@ -61,9 +59,11 @@ public final class SavedBackends {
     private record Document(String cluster, Instant written, List<Entry> backends) {}
 
     /**
-     * @param lastSeen null if the backend was in the cluster when the document was written
+     * A saved backend.
+     *
+     * @param lastSeen when the backend was last in the cluster; null if the backend had not left
      * @param told the backend's announcement, in the format that load balancers use to relay announcements
-     * @param own whether the entry holds the load balancer's own applications; only older files contain such entries
+     * @param own true if this entry describes the load balancer's own applications. Only older files have such entries
      */
     private record Entry(
             @Nullable Instant lastSeen,
@@ -117,8 +117,8 @@ public final class SavedBackends {
     }
 
     /**
-     * Returns a codec for sending backends to other load balancers, in the same format as the file. The sender's clock
-     * may be wrong, so decoding preserves the age of each timestamp instead of its absolute value.
+     * Returns a codec for sending a list of backends to other load balancers. The codec uses the file format. Decoding
+     * adjusts timestamps for the difference between the sender's clock and ours.
      */
     public Codec<List<SavedBackend>> codec() {
         return new Codec<>(known -> text(known, clock.instant()), text -> {
@@ -127,7 +127,10 @@ public final class SavedBackends {
         });
     }
 
-    /** Returns whether the file loaded by {@link #read} listed no backends, regardless of the file's age. */
+    /**
+     * Returns whether the previous run saved an empty list of backends. An expired file counts too. Call {@link #read}
+     * first.
+     */
     public boolean wereNone() {
         return wereNone;
     }

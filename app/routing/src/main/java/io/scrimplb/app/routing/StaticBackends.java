@@ -80,8 +80,8 @@ public final class StaticBackends implements AutoCloseable {
     /**
      * Replaces the applications and notifies the listener. Waits up to {@value #WAIT_SECONDS} s for DNS lookups.
      *
-     * @param latest supplies the applications to use
-     * @return the applications; an unknown host name stays unresolved, which the registry reports as a problem
+     * @param latest supplies the new application definitions
+     * @return the applications. Some host names may still be unresolved, and the registry reports them as problems
      */
     public List<StaticBackend> use(Supplier<List<ApplicationDefinition>> latest) {
         configure(latest);
@@ -91,7 +91,10 @@ public final class StaticBackends implements AutoCloseable {
         return passOn();
     }
 
-    /** Like {@link #use}, but never blocks. The listener is notified once the DNS lookups have finished. */
+    /**
+     * Applies the latest application definitions without blocking. The listener is notified once the DNS lookups have
+     * finished.
+     */
     public void useSoon(Supplier<List<ApplicationDefinition>> latest) {
         configure(latest);
         if (names().isEmpty()) {
@@ -165,8 +168,8 @@ public final class StaticBackends implements AutoCloseable {
         try {
             InetAddress[] all = lookup.resolve(name);
             failing.remove(name);
-            // Use a single address family. The resolver returns IPv6 addresses even on a host without IPv6, and an
-            // application may listen on only one family.
+            // Keep only IPv4 or only IPv6 addresses, whichever come first. The other kind may not work on this host, or
+            // the application may not listen on it.
             boolean version6 = all[0] instanceof Inet6Address;
             return Arrays.stream(all)
                     .filter(address -> address instanceof Inet6Address == version6)

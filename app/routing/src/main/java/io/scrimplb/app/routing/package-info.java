@@ -1,6 +1,6 @@
 /**
- * Decides where requests are routed. This package handles backends that no member is currently announcing. Its
- * subpackages contain the registry, the control loop and their inputs.
+ * Decides where requests are routed. The registry, the control loop and their inputs are in subpackages. The classes in
+ * this package deal with backends that are not currently announced by a cluster member.
  */
 @NullMarked
 package io.scrimplb.app.routing;

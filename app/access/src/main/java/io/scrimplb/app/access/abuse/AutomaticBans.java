@@ -23,8 +23,8 @@ import org.slf4j.LoggerFactory;
  */
 final class AutomaticBans {
     /**
-     * Maximum number of tracked clients, which take 256 KiB. Beyond that, the clients with the fewest failures are
-     * evicted.
+     * The number of clients that fit in the failure table (256 KiB). When the table is full, clients with the fewest
+     * failures are evicted.
      */
     private static final int CLIENTS = 16_384;
 
@@ -56,8 +56,8 @@ final class AutomaticBans {
 
     void failed(InetAddress client, AutoBanConfig rule) {
         Network network = Network.of(client, Network.BITS).ofClient();
-        // A client must start with zero failures after each ban or unban. To get a fresh counter, make the time of that
-        // ban or unban part of the counter's key.
+        // Include the time of the client's last ban or unban in the counter's key. Each ban or unban then starts a new
+        // counter at zero failures.
         long round = store.table().find(network, true).map(Ban::stampMillis).orElse(0L);
         long key = SplitMix.mix(SplitMix.mix(SplitMix.mix(salt + network.high()) + network.low()) + round);
         long interval = rule.period().toNanos() / rule.failures();

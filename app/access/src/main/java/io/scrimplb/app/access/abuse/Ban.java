@@ -24,7 +24,7 @@ import java.util.concurrent.TimeUnit;
  * @param liftedMillis the time of the latest unban; 0 if none is known
  */
 public record Ban(Network network, boolean automatic, List<Term> terms, long keepSeconds, long liftedMillis) {
-    /** The expiry time of a permanent ban, which is the largest unsigned 32-bit value. */
+    /** The expiry time that marks a ban as permanent. */
     static final long FOR_EVER = 0xffff_ffffL;
 
     /**
@@ -35,8 +35,8 @@ public record Ban(Network network, boolean automatic, List<Term> terms, long kee
     static final int WORDS = 5;
 
     /**
-     * Number of {@code long} values per ban in a {@link BanShard}, which saves memory by storing the rarely needed
-     * {@code liftedMillis} separately.
+     * Number of {@code long} values per ban in a {@link BanShard}. Shards store the rarely used {@code liftedMillis}
+     * field separately, to save memory.
      */
     static final int SHORT_WORDS = 4;
 
@@ -120,7 +120,7 @@ public record Ban(Network network, boolean automatic, List<Term> terms, long kee
             words.put(network.low());
             words.put(term.stampMillis() << STAMP_SHIFT | (automatic ? AUTOMATIC : 0) | network.length());
             words.put(term.untilSeconds() << Integer.SIZE | keepSeconds);
-            // For an unban entry, liftedMillis need not be stored, because unpack() restores it from stampMillis.
+            // An unban (untilSeconds == 0) need not store liftedMillis, because unpack() uses stampMillis instead.
             words.put(terms.isEmpty() ? 0 : liftedMillis);
         }
         return words.array();

@@ -34,8 +34,8 @@ final class BanShard implements TableStorage.Shard<Ban> {
     private final long digest;
 
     /**
-     * One bit for each network prefix length that occurs in this shard, so that address lookups can skip all other
-     * lengths. To keep IPv4 apart from IPv6, {@link Network#BITS} is added to the IPv4 lengths.
+     * The prefix lengths that occur in this shard. An address lookup needs to try only these lengths. IPv4 lengths are
+     * offset by 128 to keep them apart from IPv6 lengths.
      */
     private final BitSet lengths = new BitSet();
 
@@ -143,10 +143,10 @@ final class BanShard implements TableStorage.Shard<Ban> {
     }
 
     /**
-     * Returns a shard with the changes merged in, or this instance if nothing changes. If the shard overflows, the
-     * oldest expired bans are evicted first.
+     * Returns a copy with the changes merged in, or this shard if nothing changes. If the shard overflows, the oldest
+     * expired bans are evicted first.
      *
-     * @param forgetSeconds a cutoff time; bans whose {@code keepSeconds} is at or before it are dropped
+     * @param forgetSeconds the cutoff time for old bans. A ban is dropped if {@code keepSeconds <= forgetSeconds}
      */
     BanShard merge(List<Ban> changes, long nowSeconds, long forgetSeconds) {
         List<Ban> before = all();

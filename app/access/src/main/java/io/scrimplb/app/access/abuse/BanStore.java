@@ -49,8 +49,7 @@ final class BanStore implements TableStorage<Ban> {
     private static final Duration TICK = Duration.ofSeconds(1);
 
     /**
-     * Delay before saving bans received from other load balancers, so that bans that arrive in several messages cause
-     * only one disk write.
+     * How long to wait before saving bans received from peers. The delay combines several messages into one disk write.
      */
     private static final Duration FETCHED_SAVE_DELAY = Duration.ofSeconds(1);
 

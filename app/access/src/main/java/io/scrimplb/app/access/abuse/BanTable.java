@@ -15,11 +15,11 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * An immutable table of all bans, including expired bans that have not been discarded yet. It is split into shards, so
- * that a change copies and saves only a small part of it.
+ * An immutable table of all bans, including expired bans that have not been discarded yet. The table is split into
+ * shards, and a change copies and saves only the affected shards.
  *
- * <p>Bans issued by an operator are spread over the shards by address hash. Automatic bans for failed logins have the
- * last shard to themselves, so an attacker who triggers many of them cannot evict the operator's bans.
+ * <p>An operator's bans are assigned to shards by address hash. Automatic bans for failed logins have a separate shard,
+ * so an attacker cannot evict the operator's bans by triggering automatic ones.
  */
 final class BanTable {
     static final int OPERATOR_SHARDS = 16;
@@ -30,8 +30,8 @@ final class BanTable {
     private static final int AUTOMATIC = OPERATOR_SHARDS;
 
     /**
-     * Old entries are discarded only when the time reaches a multiple of this interval. All load balancers therefore
-     * discard the same entries at about the same moment, which keeps their tables identical.
+     * The interval at which old entries are discarded. It is aligned to the wall clock, so that all load balancers
+     * discard the same entries together and their tables stay identical.
      */
     static final long FORGET_STEP_SECONDS = 600;
 

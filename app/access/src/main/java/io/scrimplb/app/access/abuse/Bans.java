@@ -37,8 +37,8 @@ public final class Bans implements Feature {
     public static final Descriptor BANS = new Descriptor("scrimp_bans", "Addresses and networks that are banned.");
 
     /**
-     * Maximum number of active bans that operators can issue. The ban table holds 40,000 more, to leave room for unbans
-     * and expired bans.
+     * Maximum number of active manual bans. The ban table has room for another 40,000 entries, for unbans and expired
+     * bans.
      */
     public static final int MAX_BANS = 120_000;
 
@@ -77,10 +77,8 @@ public final class Bans implements Feature {
     private final BanStore store;
 
     /**
-     * The IP addresses of the load balancers. They are exempt from bans, because load balancers connect to each other
-     * as clients to check ports and certificates.
-     *
-     * <p>The set omits loopback addresses, which would exempt every local client too.
+     * The load balancers' IP addresses, which are exempt from bans. Load balancers must be able to check each other's
+     * ports and certificates. Loopback addresses are omitted, because any local client could use them.
      */
     private volatile Set<InetAddress> loadBalancers = Set.of();
 
@@ -128,11 +126,10 @@ public final class Bans implements Feature {
     }
 
     /**
-     * Counts a failed login towards an automatic ban of the client. Never blocks, and may be called from any thread,
-     * including an event loop.
+     * Counts a failed login towards an automatic ban. Never blocks, and may be called from any thread.
      *
-     * <p>Call this only for authentication that the operator configured. A ban covers all applications, so a tenant
-     * could otherwise provoke failures at its own site to lock visitors out of every other site.
+     * <p>Do not call this for authentication configured by a tenant. Bans apply to all sites, so a tenant could get its
+     * visitors banned everywhere.
      *
      * @param client the client address as seen by the request's filters
      */
@@ -229,8 +226,8 @@ public final class Bans implements Feature {
     }
 
     /**
-     * Lifts the bans that an operator has placed on exactly the given networks. If a network is a single address, any
-     * automatic ban for failed logins is lifted too. Parameters and result are as for {@link #ban}.
+     * Lifts manual bans. Each network must match a ban exactly. Unbanning a single address also lifts its automatic ban
+     * for failed logins. See {@link #ban} for the parameters and result.
      */
     public CompletableFuture<Changed> unban(List<Network> networks, String who) {
         return change(() -> {
@@ -273,8 +270,10 @@ public final class Bans implements Feature {
     }
 
     /**
-     * Returns one sorted page of active bans, for up to {@code networks} networks following {@code after}. A network
-     * may have both an automatic and an operator ban.
+     * Returns one sorted page of active bans.
+     *
+     * @param after the last network of the previous page, or empty for the first page
+     * @param networks the maximum number of networks on the page. Each can have two bans, one automatic and one manual
      */
     public List<Ban> page(Optional<Network> after, int networks) {
         return store.table().page(after, networks, store.nowSeconds());

@@ -20,8 +20,8 @@ import java.util.regex.Pattern;
  */
 public record Network(long high, long low, int length) implements Comparable<Network> {
     /**
-     * Orders networks by their shard in the ban table. Each shard is saved in its own file, so when a long list is
-     * sorted this way and applied in batches, each batch rewrites only a few files.
+     * Sorts networks by ban table shard. Each shard has its own file, so processing bans in this order reduces file
+     * writes.
      */
     public static final Comparator<Network> BY_SHARD =
             Comparator.comparingInt(one -> BanTable.shardOf(one.high, one.low));
@@ -36,10 +36,7 @@ public record Network(long high, long low, int length) implements Comparable<Net
     /** The upper 64 bits of 64:ff9b::/96, the prefix to which a NAT64 translator maps all IPv4 clients (RFC 6052). */
     private static final long NAT64 = 0x0064_ff9bL << 32;
 
-    /**
-     * The shortest allowed prefix. Banning a wider network would lock out much of the Internet and is assumed to be a
-     * mistake.
-     */
+    /** The largest IPv4 network that can be banned is a /8. A larger ban is almost certainly a mistake. */
     private static final int WIDEST_IPV4 = 8;
 
     private static final int WIDEST_IPV6 = 16;
@@ -90,8 +87,8 @@ public record Network(long high, long low, int length) implements Comparable<Net
     }
 
     /**
-     * Returns the lower 64 bits of the mapped address. The hash code of an IPv4 address equals the address itself, and
-     * using it avoids copying the bytes.
+     * Returns the lower 64 bits of the IPv4-mapped address {@code ::ffff:a.b.c.d}. An IPv4 address's hash code is its
+     * numeric value, so no byte array is needed.
      */
     static long low(Inet4Address address) {
         return MAPPED | Integer.toUnsignedLong(address.hashCode());
@@ -124,7 +121,7 @@ public record Network(long high, long low, int length) implements Comparable<Net
         return new AddressRange(IpLiteral.fromBytes(bytes), length - (isIpv4(high, low) ? MAPPED_BITS : 0));
     }
 
-    /** Returns a text of fixed length that sorts like {@link #compareTo}. */
+    /** Returns a fixed-length string that sorts in the natural order of networks. */
     String sortKey() {
         HexFormat hex = HexFormat.of();
         return hex.toHexDigits(high) + hex.toHexDigits(low) + hex.toHexDigits((byte) length);
@@ -147,10 +144,7 @@ public record Network(long high, long low, int length) implements Comparable<Net
         return order != 0 ? order : Integer.compare(length, otherLength);
     }
 
-    /**
-     * Returns the conventional text form. In an IPv6 address, the first of the longest runs of zeros is abbreviated
-     * (RFC 5952).
-     */
+    /** Returns the standard text form. IPv6 addresses are abbreviated as specified in RFC 5952. */
     @Override
     public String toString() {
         String text = range().toString();

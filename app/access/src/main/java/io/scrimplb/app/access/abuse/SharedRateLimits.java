@@ -34,8 +34,8 @@ public final class SharedRateLimits implements Feature {
     private Worker.@Nullable Scheduled reporting;
 
     /**
-     * @param secret the cluster secret. Messages identify each client by a hash whose key is derived from it. If it is
-     *     empty, an eavesdropper can recognize a known client by computing the same hash
+     * @param secret the cluster secret. Messages identify clients by a hash, and the secret keeps eavesdroppers from
+     *     computing that hash
      * @param nanoTime a time source equivalent to {@link System#nanoTime}
      */
     public SharedRateLimits(

@@ -40,12 +40,11 @@ public final class ConsoleDomain implements AutoCloseable {
             List.of(), List.of(), List.of(SessionResources.LOGIN), List.of(), List.of(), List.of(), Map.of());
 
     /**
-     * An internal request header that tells the console which login configuration the request's filters were built
-     * from. The console trusts identity headers such as {@code Remote-User} only if that configuration is the current
-     * one.
+     * An internal request header that records which login configuration the request passed through.
      *
-     * <p>After a reload, the old filters stay in use for a moment. They do not strip newly configured identity headers,
-     * so a client could forge those.
+     * <p>The console trusts identity headers, such as {@code Remote-User}, only if the recorded configuration is still
+     * current. Just after a reload, a request may have passed the old filters. Those filters would not strip a forged
+     * copy of a newly configured identity header.
      */
     private static final String GUARDED = "x-scrimp-login";
 
@@ -61,8 +60,8 @@ public final class ConsoleDomain implements AutoCloseable {
     }
 
     /**
-     * Returns {@code spec} with the filters that serve the console. For authentication, only the filter settings are
-     * added, so the result must still go through {@code AuthFeature.bind}.
+     * Adds the console's filters to a spec. The caller must then pass the result to {@code AuthFeature.bind}, which
+     * makes the authentication filters executable.
      */
     public ProxySpec bind(ProxySpec spec, Optional<LoginConfig> login) {
         List<UpstreamSpec> upstreams = new ArrayList<>(spec.upstreams());
@@ -88,11 +87,10 @@ public final class ConsoleDomain implements AutoCloseable {
     }
 
     /**
-     * Determines the console user from identity headers such as {@code Remote-User}, which the authentication filter
-     * has set. Returns empty if they are missing or cannot be trusted, or if the user is neither an operator nor a
-     * viewer.
+     * Identifies the console user from the headers set by the authentication filter, such as {@code Remote-User}.
      *
      * @param headers the request headers, keyed by lower-case name
+     * @return the user, or empty unless trustworthy headers identify an operator or a viewer
      */
     static Optional<ConsoleSessions.User> user(ConsoleConfig console, Map<String, String> headers) {
         String name = "";
@@ -112,8 +110,8 @@ public final class ConsoleDomain implements AutoCloseable {
             if (key.endsWith("user") || key.endsWith("username")) {
                 name = value;
             } else if (key.endsWith("email") && value.chars().allMatch(c -> c < 0x80)) {
-                // Only ASCII email addresses get here. Lowercasing other characters could produce somebody else's
-                // address: the Kelvin sign, for example, becomes "k".
+                // The ASCII check above prevents impersonation. For example, toLowerCase() would turn the Unicode
+                // Kelvin sign into "k", possibly yielding another user's address.
                 email = value.toLowerCase(Locale.ROOT);
             } else if (key.endsWith("groups")) {
                 boolean bars = key.startsWith("x-authentik-") && login.kind() instanceof LoginConfig.Forward;

@@ -65,10 +65,11 @@ public final class SessionResources {
             Reply.text(429, "too many login attempts; try again in a moment").with("Retry-After", "5");
 
     /**
-     * A link to the console.
+     * A link to the console. Only login links have a ticket, role and expiry time.
      *
-     * @param sshForward the argument for {@code ssh -L}, if other machines cannot open the URL
-     * @param ticket the login ticket. The ticket, role and expiry are empty if the link does not log the user in
+     * @param sshForward the {@code ssh -L} argument for reaching the URL from another machine; empty if no forwarding
+     *     is needed
+     * @param ticket the secret that logs the user in
      */
     public record Link(
             Optional<String> sshForward,
@@ -84,7 +85,7 @@ public final class SessionResources {
     private final JsonTrees json = new JsonTrees();
 
     /**
-     * Holds one element per pending password check, which identifies the client that is waiting for it. Guarded by the
+     * The clients that are waiting for a password check. A client appears once for each pending check. Guarded by the
      * list's own lock.
      */
     private final List<Long> waiting = new ArrayList<>();
@@ -243,8 +244,8 @@ public final class SessionResources {
     }
 
     /**
-     * Creates the reply to a logout. It names the load balancers that have not stored the logout, because the session
-     * is still valid there.
+     * Creates the reply to a logout. The session remains valid on any load balancer that missed the logout, so the
+     * reply lists those load balancers.
      */
     private static Reply loggedOut(Replication stored) {
         return Reply.text(
@@ -274,8 +275,8 @@ public final class SessionResources {
     }
 
     /**
-     * Creates a link for logging in to the console. A caller who uses a console session gets 403. Otherwise, that
-     * caller could use the link to get back in after their session has ended or their account has been removed.
+     * Creates a console login link. Console users cannot call this and get 403. Otherwise they could stockpile links to
+     * use after their access is revoked.
      */
     private CompletableFuture<Reply> link(
             AdminRequest request, Optional<String> published, Optional<InetSocketAddress> admin) throws IOException {

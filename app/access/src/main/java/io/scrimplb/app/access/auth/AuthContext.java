@@ -28,9 +28,10 @@ public record AuthContext(
         Runnable bindAgain) {
 
     /**
-     * Counts a failed login towards an automatic ban of {@code client}, unless a tenant configured {@code rule}. A ban
-     * covers all applications, so a tenant could otherwise provoke failures at its own site to lock visitors out of
-     * every other site.
+     * Counts a failed login towards an automatic ban.
+     *
+     * <p>Failures at a tenant's login are ignored. A ban applies to all sites, so a tenant could otherwise get its
+     * visitors banned everywhere by rejecting their logins.
      */
     public void failed(AuthSpec rule, InetAddress client) {
         if (rule.scope().byOperator()) {

@@ -74,10 +74,7 @@ public final class AuthFilters implements AutoCloseable {
                 : Optional.empty();
     }
 
-    /**
-     * Updates {@code logins} to match the upstreams: starts each login method that is newly used, and closes those that
-     * no upstream uses any more.
-     */
+    /** Starts the login methods that the upstreams need, and closes any that are no longer needed. */
     private void follow(List<UpstreamSpec> upstreams) {
         Map<LoginConfig, Login> before = new HashMap<>(logins);
         Map<LoginConfig, Login> next = new LinkedHashMap<>();

@@ -15,15 +15,13 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs before an application's other filters, and removes what the application must not receive: identity headers
- * forged by the client, and session cookies and passwords that belong to another tenant or the operator. No other code
- * does this. Only the forwarded request changes; later filters still see the original.
+ * Removes headers that an application must not see: forged identity headers, and session cookies and passwords meant
+ * for other tenants or the operator. This filter runs first, but later filters still see the original headers.
  *
- * <p>Some login methods serve paths of their own, such as an OIDC callback. This filter also dispatches the requests
- * for those paths.
+ * <p>It also dispatches requests for login paths, such as an OIDC callback.
  *
- * @param forged edits that remove the {@link AuthGuardSpec#headers} in every spelling, including from trailers
- * @param answering the application's login methods that serve paths of their own
+ * @param forged edits that remove all spellings of the identity headers, and matching trailers
+ * @param answering the login methods that serve paths of their own
  */
 record AuthGuard(AuthGuardSpec spec, List<HeaderEdit> forged, List<Answering> answering) implements RequestFilter {
 
@@ -117,8 +115,9 @@ record AuthGuard(AuthGuardSpec spec, List<HeaderEdit> forged, List<Answering> an
     }
 
     /**
-     * Returns the cookies in the given header lines, except cookies whose name starts with one of {@code names}.
-     * Returns null if no cookie was removed.
+     * Removes the cookies whose names start with any of the given prefixes.
+     *
+     * @return the remaining cookies, or null if nothing was removed
      */
     static @Nullable String without(List<String> lines, List<String> names) {
         StringBuilder kept = new StringBuilder();
@@ -148,8 +147,8 @@ record AuthGuard(AuthGuardSpec spec, List<HeaderEdit> forged, List<Answering> an
     }
 
     /**
-     * Returns false. A rewritten request has come through another application, whose filters have already set the
-     * identity headers. Running this filter on the request would remove those headers.
+     * Returns false. A request rewritten by another application may already carry genuine identity headers, which this
+     * filter must not remove.
      */
     @Override
     public boolean appliesToRewrittenRequests() {

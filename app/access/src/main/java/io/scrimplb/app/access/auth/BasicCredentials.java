@@ -35,7 +35,10 @@ final class BasicCredentials {
         return new BasicCredentials(user, Arrays.copyOf(bytes, Math.min(bytes.length, Bcrypt.MAX_PASSWORD_BYTES)));
     }
 
-    /** Returns null if the value has another scheme, or is not valid. */
+    /**
+     * Parses an {@code Authorization} header value. Returns null if the value is malformed or its scheme is not {@code
+     * Basic}.
+     */
     static @Nullable BasicCredentials parse(String value) {
         if (!value.regionMatches(true, 0, SCHEME, 0, SCHEME.length())) {
             return null;

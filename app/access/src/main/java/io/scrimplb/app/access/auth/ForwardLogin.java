@@ -44,8 +44,8 @@ final class ForwardLogin implements Login {
     private static final int MAX_BODY_BYTES = 64 * 1024;
 
     /**
-     * Maximum number of concurrent authorization requests. A single client may use a quarter of them, which is more
-     * than a browser needs to load a page.
+     * Maximum number of concurrent authorization requests. One client may use a quarter of this limit, which is plenty
+     * for a browser.
      */
     static final int MAX_IN_FLIGHT = 1024;
 
@@ -99,8 +99,8 @@ final class ForwardLogin implements Login {
             return DOT_SEGMENT;
         }
 
-        // Ask the auth service directly. A load balancer in between would overwrite X-Forwarded-Host, or would route
-        // the subrequest to whichever application owns the requested domain.
+        // Contact the auth service directly. An intermediate load balancer could overwrite X-Forwarded-Host or misroute
+        // the subrequest.
         var question = new Subrequest(
                 upstream,
                 target,
@@ -138,8 +138,8 @@ final class ForwardLogin implements Login {
             passOn(cookies, request);
             return null;
         }
-        // Build the ForwardRequest a second time. It holds a copy of the headers, so keeping it while waiting for the
-        // auth service would use memory that the memory budget does not count.
+        // Rebuild the ForwardRequest. Keeping it while waiting for the auth service would hold a copy of the headers
+        // outside the memory budget.
         ForwardRequest asked = ForwardRequest.of(ParsedRequest.of(request));
         if (answer.status() == 401 && service.signIn().isPresent() && asked.opensPage()) {
             String back = URLEncoder.encode(asked.url(), StandardCharsets.ISO_8859_1);
@@ -175,8 +175,8 @@ final class ForwardLogin implements Login {
         if (cookies.isEmpty()) {
             return;
         }
-        // The application's filters may rewrite response cookies, but must not touch those of the auth service. Calling
-        // rewrite() registers the rewriting stage now, so it runs before the stage below adds these cookies.
+        // Calling rewrite() registers the response stage that rewrites cookies. Do that first, so that the auth
+        // service's cookies are added afterwards and stay unchanged.
         var unused = ParsedRequest.of(request).rewrite();
         request.addStage(response -> {
             cookies.forEach(cookie -> response.edit(HeaderEdit.add(SET_COOKIE, cookie.value())));

@@ -12,11 +12,11 @@ import java.util.Locale;
 import java.util.regex.Pattern;
 
 /**
- * Describes a client request to a forward auth service. It is built from the original request, so filters cannot alter
- * it.
+ * The information that a forward auth service receives about a client's request. It is taken from the original request,
+ * so filters cannot alter it.
  *
- * <p>Headers such as {@code X-Original-URL} could trick the service into authorizing a different URL or method. They
- * are dropped, even if they come from a trusted proxy.
+ * <p>Headers such as {@code X-Original-URL} are dropped, even if they come from a trusted proxy. They could trick the
+ * service into authorizing a different URL or method.
  *
  * @param authority the lower-case host without a trailing dot, plus the port if the client specified it
  * @param target the undecoded path and query, as the application receives them
@@ -46,9 +46,8 @@ record ForwardRequest(String method, String scheme, String authority, String tar
             "accept-encoding");
 
     /**
-     * Matches the user agents of health checkers, which are hidden from the auth service. In some configurations,
-     * oauth2-proxy approves every request with such a user agent, so a client could use one to bypass the login
-     * (CVE-2026-34457).
+     * Matches the User-Agent values of common health checkers. These values are not forwarded to the auth service,
+     * because oauth2-proxy may approve such requests without a login (CVE-2026-34457).
      */
     private static final Pattern HEALTH_CHECKER =
             Pattern.compile("(?i)GoogleHC/|kube-probe/|ELB-HealthChecker/|scrimp-health-check");

@@ -11,10 +11,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A method of authenticating users through an external service: forward auth or OpenID Connect. An instance represents
- * one entry of the {@code logins} setting, and is closed when that entry changes or no application uses it any more.
+ * Authenticates users through an external service, using "forward auth" or OpenID Connect. Each service under {@code
+ * logins} has its own instance. An instance is closed when its settings change or it is no longer used.
  *
- * <p>Thread-safe. {@code check} and {@code answer} run on event loops, and the other methods must not block either.
+ * <p>Implementations must be thread-safe and must never block. The methods {@code check} and {@code answer} run on
+ * event loops.
  */
 public interface Login extends AutoCloseable {
 
@@ -33,11 +34,11 @@ public interface Login extends AutoCloseable {
     LocalReply check(AuthSpec rule, FilteredRequest request);
 
     /**
-     * Returns the path prefixes that this login method serves itself, such as an OIDC callback. They must be constant,
-     * and no two login methods may share one.
+     * Returns the path prefixes reserved for this login, such as an OIDC callback path. The prefixes must never change,
+     * and no other login may use them.
      *
-     * <p>On every host that uses this login method, requests for these paths never reach an application, regardless of
-     * the auth filter's conditions.
+     * <p>Requests for these paths never reach an application. The reservation applies to every host that uses the
+     * login, even if only some of the host's pages are protected.
      */
     default List<String> ownPaths() {
         return List.of();

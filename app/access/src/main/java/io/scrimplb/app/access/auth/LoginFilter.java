@@ -12,8 +12,8 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Authenticates requests through forward auth or OpenID Connect. Responds with 503 if the requested host is not among
- * the {@code domains} configured for that login method.
+ * Authenticates requests with the "forward auth" or OpenID Connect method. Responds with 503 if {@code
+ * config.domains()} does not cover the requested host.
  */
 record LoginFilter(AuthSpec rule, LoginConfig config, Login login) implements RequestFilter {
 
@@ -44,7 +44,7 @@ record LoginFilter(AuthSpec rule, LoginConfig config, Login login) implements Re
         return config.covers(head.text(head.hostStart, head.hostEnd).toLowerCase(Locale.ROOT));
     }
 
-    /** Returns true for forward auth, because the external service may have its own rules for paths. */
+    /** Returns true if an external service authorizes each request, because its decision may depend on the path. */
     @Override
     public boolean readsPath() {
         return config.kind() instanceof LoginConfig.Forward;

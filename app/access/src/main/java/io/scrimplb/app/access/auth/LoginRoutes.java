@@ -8,11 +8,11 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Adds routes for the {@linkplain Login#ownPaths paths that a login method serves itself}, such as an OIDC callback.
- * Each route leads to a protected application, whose {@link AuthGuard} handles the request.
+ * Adds routes for login URLs, such as an OIDC callback; see {@link Login#ownPaths}. The routes lead to the protected
+ * application, where its {@link AuthGuard} answers the request.
  *
- * <p>Without these routes, an application that serves only {@code /shop} would never get its callback, and another
- * application could claim that path.
+ * <p>The application's own routes may not cover these URLs, for example if it serves only {@code /shop}. The callback
+ * could then be lost or go to another application.
  */
 final class LoginRoutes {
 
@@ -21,10 +21,10 @@ final class LoginRoutes {
     private LoginRoutes() {}
 
     /**
-     * Returns {@code routes} plus the routes for login paths, such as OIDC callbacks. Those paths are removed from any
-     * existing route on the same listener and host.
+     * Returns {@code routes} with added routes for login paths, such as OIDC callbacks. If an existing route has the
+     * same listener, host and path, the login route takes over that path.
      *
-     * @param upstreams the upstreams, in which {@code AuthFilters} has already installed the executable filters
+     * @param upstreams the upstreams, already processed by {@code AuthFilters}
      */
     static List<RouteSpec> add(List<RouteSpec> routes, List<UpstreamSpec> upstreams) {
         Map<String, AuthGuard> guards = new HashMap<>();
@@ -40,9 +40,9 @@ final class LoginRoutes {
         }
         List<RouteSpec> added = new ArrayList<>();
         Map<Place, List<String>> taken = new HashMap<>();
-        // Several applications on a host may need the same login path, such as the OIDC callback, and the first one
-        // gets the route. Its filters can then modify the login responses, so prefer the operator's applications to
-        // those of tenants.
+        // Process the operator's applications first. If several applications on a host need the same login path, such
+        // as the OIDC callback, the first application gets the route. If that were a tenant's application, its filters
+        // could tamper with the login responses.
         for (boolean ofTenant : List.of(false, true)) {
             for (RouteSpec route : routes) {
                 AuthGuard guard = guards.get(route.upstream());

@@ -43,8 +43,8 @@ final class OidcLogin implements Login {
     private static final String BROWSER_COOKIE = LoginConfig.OWN_COOKIE + "-";
 
     /**
-     * Matches what follows the {@code BROWSER_COOKIE} prefix in a valid cookie: the random rest of the name, "=", and
-     * the random value.
+     * Matches the rest of a cookie after the {@code BROWSER_COOKIE} prefix: a random name suffix, "=" and a random
+     * value.
      */
     private static final Pattern BROWSER_ID = Pattern.compile("[\\w-]{8}=[\\w-]{35}");
 
@@ -173,10 +173,10 @@ final class OidcLogin implements Login {
     }
 
     /**
-     * Decrypts the login attempt in the {@code state} parameter, or returns null if it is invalid or expired.
+     * Decrypts the login attempt in the {@code state} parameter. Returns null if it is invalid or expired.
      *
-     * <p>Decryption needs a secret that is stored in a cookie. The first characters of {@code state} say which cookie.
-     * Trying every cookie instead would let an attacker waste CPU time by sending many of them.
+     * <p>The secret is in a cookie, which the first characters of the parameter identify. Only that cookie is tried, so
+     * an attacker cannot waste CPU time by sending many cookies.
      */
     private @Nullable LoginAttempt attempt(String state, BrowserRequest browser, SessionKeys keys) {
         if (state.length() <= BROWSER_NAME_CHARS) {
@@ -239,9 +239,8 @@ final class OidcLogin implements Login {
     }
 
     /**
-     * Returns {@code reply}, and arranges for its headers to be restored after the application's response filters have
-     * run. Those filters could otherwise drop the session cookie, make the reply cacheable or redirect an authorization
-     * code elsewhere.
+     * Protects a reply's headers from the application's response filters, and returns the reply. A filter could
+     * otherwise drop the session cookie, enable caching, or redirect an authorization code.
      */
     private static LocalReply unchanged(FilteredRequest request, LocalReply reply) {
         request.addStage(response ->

@@ -32,9 +32,8 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Verifies the passwords of all applications on one worker, which uses at most a quarter of one CPU, and caches
- * successful checks. Thread-safe. Cache hits are lock-free; other requests take a lock that is only held for
- * microseconds.
+ * Verifies passwords for all applications and caches successful checks. Hashing runs on one worker thread, limited to a
+ * quarter of a CPU. Thread-safe. A cache hit needs no lock, and a miss holds a lock for microseconds.
  */
 public final class PasswordChecks implements AutoCloseable {
     public static final Descriptor PASSWORD_CHECKS = new Descriptor(
@@ -46,17 +45,17 @@ public final class PasswordChecks implements AutoCloseable {
     private static final int SHARE = 4;
 
     /**
-     * Maximum unused CPU budget for password hashing that the worker can save up while idle. The saved budget lets
-     * several users log in at once without being throttled.
+     * How long the worker may hash at full speed after being idle. This burst allowance lets several users log in at
+     * once without throttling.
      */
     private static final long BURST_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private static final long MAX_WAIT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     /**
-     * The longest duration that one bcrypt hash is counted as having taken. To limit CPU use, the worker rests after
-     * each hash in proportion to its duration. Without this cap, a hash that spans a process pause could cause a rest
-     * so long that all queued requests time out.
+     * The most time that one bcrypt hash can be charged. The worker limits its CPU use by sleeping in proportion to the
+     * time spent hashing. If the process were suspended during a hash, an uncapped sleep could make all queued requests
+     * time out.
      */
     private static final long MAX_CHARGE_NANOS = MAX_WAIT_NANOS / SHARE;
 
@@ -72,10 +71,10 @@ public final class PasswordChecks implements AutoCloseable {
     static final int MAX_NEW_HASHES = 8;
 
     /**
-     * The key in the cache of correct passwords: a keyed hash of all inputs to a password check.
+     * Identifies a successful login in the cache. It is a keyed hash of all inputs to the password check.
      *
-     * <p>The client address is one of the inputs. Without it, an attacker could test guesses against the real user's
-     * cache entry, which is much faster than bcrypt.
+     * <p>The hash covers the client's address too. Otherwise an attacker could test guesses against another user's
+     * cached login, bypassing the cost of bcrypt.
      */
     record Fingerprint(long high, long low) {}
 

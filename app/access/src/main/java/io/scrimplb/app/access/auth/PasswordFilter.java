@@ -28,7 +28,9 @@ final class PasswordFilter implements RequestFilter {
             new LocalReply(429, ErrorCause.RATE_LIMIT, "too many login attempts - please try again soon", 5);
 
     /**
-     * @param identity the user's name and password hash as bytes, which go into the key for caching a verified password
+     * A user who may log in.
+     *
+     * @param identity {@code name:hash} in UTF-8. It is part of the cache key for verified passwords
      */
     private record User(String hash, byte[] identity, HeaderEdit header) {}
 
@@ -75,9 +77,11 @@ final class PasswordFilter implements RequestFilter {
     }
 
     /**
-     * Picks a real user's hash to check when the user name is unknown, so that the response time does not reveal
-     * whether a user exists. A given name always gets the same hash and therefore takes the same time, but an attacker
-     * cannot predict which hash.
+     * Returns a decoy password hash for an unknown user. Checking a decoy keeps the response time from revealing
+     * whether a user exists.
+     *
+     * <p>Decoys are borrowed from real users. The same name always gets the same decoy, but an attacker cannot predict
+     * which.
      */
     private String standIn(String name) {
         long choice = checks.fingerprint(InetAddress.getLoopbackAddress(), identity(name, ""), new byte[0])

@@ -39,21 +39,21 @@ final class PasswordQueue<T> {
 
     private final Map<String, Line<T>> lines = new LinkedHashMap<>();
 
-    /** Number of attempts by each client since its last correct password, least recently seen client first. */
+    /** Counts each client's attempts since its last successful login. The map is in LRU order. */
     private final Map<Client, Integer> strikes = new LinkedHashMap<>();
 
     /**
-     * The minimum value of a tenant's {@code usedNanos} when it queues a password. It is copied from the tenant that
-     * was served last.
+     * The minimum hashing time charged to a tenant that joins the queue. It equals the total of the most recently
+     * served tenant.
      *
-     * <p>The tenant that has used the least hashing time goes next. Without this minimum, a new or long-idle tenant
-     * would start far below the others, and block them until it had caught up.
+     * <p>The tenant with the lowest total is served first. If a new tenant started at zero, it could monopolize the
+     * queue.
      */
     private long floorNanos;
 
     /**
-     * Counts a password attempt by a client, and returns whether the client may add it to the queue. Clients with more
-     * attempts are served later, and rejected attempts count too.
+     * Returns whether a client may queue another password attempt. Every call, even a rejected one, lowers the client's
+     * priority in the queue.
      *
      * @param client the client's address, or its network for IPv6
      */
@@ -106,8 +106,8 @@ final class PasswordQueue<T> {
     }
 
     /**
-     * Records that the attempt returned by {@link #next} has been checked, and adds the time taken to its tenant's
-     * total hashing time.
+     * Records the result of a password check, and charges the hashing time to the tenant. Call this for each attempt
+     * returned by {@link #next}.
      */
     void done(String tenant, long client, long nanos, boolean right) {
         Objects.requireNonNull(lines.get(tenant)).usedNanos += nanos;

@@ -15,8 +15,8 @@ import java.util.concurrent.CompletableFuture;
  */
 public final class Passwords {
     /**
-     * Makes the console count as a separate tenant in the queue of password checks. A flood of guesses against an
-     * application then does not delay console logins.
+     * Gives console logins their own queue for password checks. A brute-force attack on an application then cannot
+     * delay them.
      */
     private static final AuthSpec.Scope CONSOLE =
             new AuthSpec.Scope(RoutingHints.CONSOLE_UPSTREAM, true, Optional.empty());

@@ -23,8 +23,8 @@ public record HashPasswordCommand(CommandContext context) {
                 "",
                 "Example:  scrimp hash-password",
                 "          \"filters\": [ { \"auth\": { \"users\": { \"anna\": \"HASH\" } } } ]");
-        // Accept arguments here and reject them below. If a user passes the password as an argument, picocli's own
-        // error message would print it.
+        // Reject arguments ourselves instead of leaving that to picocli. Its error message would echo the argument,
+        // which is probably a password.
         PositionalParamSpec arguments = PositionalParamSpec.builder()
                 .arity("0..*")
                 .type(String[].class)

@@ -34,10 +34,10 @@ public record ConsoleConfig(
     private static final int MAX_NAME_CHARS = 64;
 
     /**
-     * The people who have a particular role. A person has the role if any of the lists has a matching entry.
+     * The people who have one console role. A person qualifies by user name, email address or group.
      *
-     * @param users bcrypt hashes by name
-     * @param emails as in {@link AuthSpec}
+     * @param users maps each user name to its bcrypt password hash
+     * @param emails the allowed addresses, in the format used by {@link AuthSpec}
      */
     public record People(boolean operators, Map<String, String> users, List<String> emails, List<String> groups) {}
 
@@ -70,10 +70,10 @@ public record ConsoleConfig(
     }
 
     /**
-     * Returns how long a console session lasts, or empty if the configuration entry that let its user in has been
-     * removed.
+     * Returns the console session lifetime for an access rule, or empty if the rule is no longer configured. An access
+     * rule gives a role to a user name, email address or group.
      *
-     * @param rule the ID of that entry, which is a user name, email address or group listed for a role
+     * @param rule the ID of the rule that allowed the login
      */
     public Optional<Duration> sessionTime(String rule) {
         return Optional.ofNullable(sessionTimes.get(rule));
@@ -115,10 +115,8 @@ public record ConsoleConfig(
     }
 
     /**
-     * Returns an ID for the configuration entry of a user who logs in with a password.
-     *
-     * <p>Each session records this ID, and ends when no entry has that ID any more. Changing the password changes the
-     * ID, and so logs the user out.
+     * Returns the access rule ID for a user who logs in with a password. Sessions are tied to this ID. Changing the
+     * password changes the ID, which logs the user out.
      */
     private static String passwordRule(People people, String name) {
         return rule(people, "user " + name + " " + people.users().get(name));

@@ -90,8 +90,7 @@ public final class ConsoleSchema implements ConfigSection {
 
     @Override
     public void check(Values console, Values root, ProblemList problems) {
-        // Skip the remaining checks if there are already errors, because they build the login and role objects, which
-        // requires valid values.
+        // The checks below build login and role objects, which is possible only if all values are valid.
         if (!problems.isEmpty()) {
             return;
         }

@@ -31,9 +31,8 @@ public record AcmeConfig(
         int httpPort)
         implements RoutingHints {
     /**
-     * Returns the {@code acme} section of the configuration file, or default settings if there is none. Automatic
-     * certificates can be in use without that section, because the shared {@code defaults/acme} document can enable
-     * them too.
+     * Returns the {@code acme} settings from the configuration file, or the defaults if the section is missing. The
+     * defaults matter when ACME is enabled through the shared {@code defaults/acme} document instead.
      */
     public static AcmeConfig of(LoadBalancerConfig config) {
         return config.section(AcmeConfig.class)

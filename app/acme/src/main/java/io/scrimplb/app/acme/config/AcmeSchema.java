@@ -94,7 +94,7 @@ public final class AcmeSchema implements ConfigSection {
         return Place.CERTIFICATES;
     }
 
-    /** Converts {@code --acme} to settings. The flag also accepts the CA's terms of service. */
+    /** Converts {@code --acme} to settings. By using this flag, the user agrees to the CA's terms of service. */
     @Override
     public Optional<Mapping> fromFlags(Overrides flags) {
         if (flags.acme().isEmpty()) {
@@ -123,8 +123,8 @@ public final class AcmeSchema implements ConfigSection {
                     acme.path(DNS),
                     "is required with challenge dns-01; configure your DNS provider there, or set dns-hook");
         }
-        // HTTP-01 needs a plain HTTP port. The CA always connects to port 80, but accept any port number, because a
-        // proxy in front may forward port 80 to it.
+        // HTTP-01 needs a plain HTTP port. The port need not be 80, because a proxy in front may forward the CA's
+        // requests.
         if (acme.is(CHALLENGE, AcmeConfig.Challenge.HTTP_01::equals) && !TlsSchema.answersPlainHttp(balancer)) {
             problems.add(
                     acme,
@@ -143,8 +143,8 @@ public final class AcmeSchema implements ConfigSection {
     }
 
     /**
-     * Returns whether the {@code acme} section turns on automatic certificates. Only the email address and the
-     * agreement to the CA's terms do that; the other keys merely control how certificates are ordered.
+     * Returns whether the {@code acme} section turns on automatic certificates, by setting {@code email} or {@code
+     * agree-to-terms}. The other keys only control how certificates are ordered.
      */
     private static boolean isOn(Values acme) {
         return acme.has(EMAIL) || acme.has(TERMS);

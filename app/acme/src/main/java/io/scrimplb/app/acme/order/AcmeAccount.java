@@ -26,8 +26,8 @@ import java.util.Comparator;
  */
 record AcmeAccount(URL location, KeyPair pair, Instant created) {
     /**
-     * Decides which ACME account the cluster keeps when there are two, as can happen after a network partition. The
-     * older account compares as greater, and wins.
+     * Ranks older accounts higher. If a network partition leaves the cluster with two ACME accounts, the older account
+     * is kept.
      */
     static final Comparator<AcmeAccount> BETTER = Comparator.comparing(AcmeAccount::created)
             .reversed()

@@ -38,8 +38,7 @@ import org.shredzone.acme4j.toolbox.JSONBuilder;
 /**
  * An ACME client built on acme4j. Each call may block for a few minutes. Thread-safe.
  *
- * <p>Signing requests and the certificate IDs for renewal information are implemented here, because acme4j needs
- * BouncyCastle for them and this program does not include it.
+ * <p>To avoid a dependency on BouncyCastle, this class builds CSRs and renewal IDs (RFC 9773) itself.
  */
 final class AcmeClient {
     /** Timeout for connecting and, separately, for receiving the response headers. */
@@ -65,8 +64,8 @@ final class AcmeClient {
     }
 
     /**
-     * Creates an account, or returns the existing account for this key. This accepts the CA's terms of service, so the
-     * operator must have agreed to them in the configuration.
+     * Returns the account for a key pair, creating the account if necessary. The request agrees to the CA's terms of
+     * service, so call this only with the operator's consent.
      */
     AcmeAccount createAccount(KeyPair pair, Instant now) throws AcmeException, IOException {
         Login login = new AccountBuilder()

@@ -17,12 +17,10 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the other load balancers with which this one shares automatic certificates. The caller supplies the time. Not
- * thread-safe.
+ * Tracks the peers that share automatic certificates with this load balancer, and elects the leader that orders
+ * certificates. A peer <em>participates</em> in the sharing once its hello message shows that it uses the same CA.
  *
- * <p>A peer <em>participates</em> once it has sent a hello message naming the same CA. This class knows which peers
- * participate, whether their certificates have arrived, and when each is due for another hello. It also picks the one
- * load balancer that orders certificates.
+ * <p>The caller supplies the time. Not thread-safe.
  */
 final class AcmeMembers {
     /**
@@ -74,8 +72,8 @@ final class AcmeMembers {
     private String self = "";
 
     /**
-     * The ID of the last peer that left the cluster before sending all its certificates. Cleared if that peer returns
-     * and sends the rest.
+     * The ID of the latest peer to leave without finishing its certificate transfer. Reset to null if that peer later
+     * completes the transfer.
      */
     private @Nullable String missed;
 
@@ -111,11 +109,10 @@ final class AcmeMembers {
     }
 
     /**
-     * Returns the load balancer that orders certificates, which is the oldest member that uses automatic certificates.
-     * Members with the same cluster view agree on who is oldest, so each side of a partition has exactly one leader.
+     * Returns the leader, the one load balancer that orders certificates. The leader is the oldest member that uses
+     * automatic certificates. During a network partition, each side has its own leader.
      *
-     * @return empty before the first view, and while it is still unknown whether an older member uses automatic
-     *     certificates
+     * @return the leader's ID, or empty while waiting for the first cluster view or for an older member's hello message
      */
     Optional<String> leader(Instant now) {
         for (Member member : order) {
@@ -130,7 +127,7 @@ final class AcmeMembers {
         return Optional.empty();
     }
 
-    /** Returns the peers to which the periodic hello message should be sent now, and records it as sent. */
+    /** Returns the peers that are due for the periodic hello message, and resets their timers. */
     List<String> dueForHello(Instant now) {
         List<String> due = new ArrayList<>();
         others.forEach((id, other) -> {
@@ -175,10 +172,10 @@ final class AcmeMembers {
     }
 
     /**
-     * Returns the peers that have yet to confirm that they are ready to answer our ACME challenges. Peers that do not
-     * use automatic certificates are left out.
+     * Returns the peers that have not yet acknowledged our list of ACME challenges. Peers without automatic
+     * certificates are ignored.
      *
-     * @param revision the version of our challenge list that a peer must at least have confirmed
+     * @param revision the minimum version of the list that a peer must have acknowledged
      */
     Set<String> unconfirmed(long revision, Instant now) {
         Set<String> missing = new HashSet<>();
@@ -205,8 +202,8 @@ final class AcmeMembers {
     }
 
     /**
-     * Returns the peers that are assumed not to share certificates, because no hello message naming our CA arrived from
-     * them in time.
+     * Returns the peers that do not take part in certificate sharing. To take part, a peer must send a hello message in
+     * time and use the same CA.
      */
     List<String> nonParticipants(Instant now) {
         return ids(other -> other.key == null && other.isTooLate(now));

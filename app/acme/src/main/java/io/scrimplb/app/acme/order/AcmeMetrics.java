@@ -31,9 +31,9 @@ final class AcmeMetrics {
     }
 
     /**
-     * Sets the gauge that shows whether this load balancer is the one that orders certificates.
+     * Updates the leader gauge.
      *
-     * @param now true if it currently is
+     * @param now whether this load balancer is currently in charge of ordering certificates
      */
     void leads(boolean now) {
         leads = now;

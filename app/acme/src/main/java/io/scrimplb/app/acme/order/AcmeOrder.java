@@ -53,9 +53,8 @@ final class AcmeOrder {
             .plusMinutes(4);
 
     /**
-     * The keys of certificates that the CA is currently signing, kept so that an order can be completed after a
-     * connection failure. They exist only in memory, so a restarted or different load balancer must place a new order.
-     * Thread-safe.
+     * Holds the key pairs of unfinished orders, so that an order can resume after a connection failure. The keys exist
+     * only in this process's memory, so any other process must place a new order. Thread-safe.
      */
     static final class PendingKeys {
         private record Pending(String orderUrl, KeyPair pair) {}
@@ -167,8 +166,8 @@ final class AcmeOrder {
                 throw e;
             }
         } catch (AcmeServerException e) {
-            // If the signing request has been sent, the CA may already have issued the certificate. In that case, the
-            // next attempt resumes this order instead of creating a new one.
+            // The order is worth resuming if we have sent the signing request, because the CA may have issued the
+            // certificate already.
             throw OrderFailure.of(e, context.now()).resumable(keys.contains(host));
         } catch (AcmeException | AcmeLazyLoadingException | AcmeProtocolException | IOException e) {
             LOG.debug("an order for {} stopped", host, e);
@@ -234,10 +233,10 @@ final class AcmeOrder {
     }
 
     /**
-     * Returns whether an existing order is worth resuming. Once the signing request has been sent, the order is useful
-     * only to the load balancer that has the matching private key.
+     * Returns whether this load balancer can resume an existing order. If the certificate signing request has already
+     * been sent, resuming requires the certificate's private key.
      *
-     * @param keyHere whether this load balancer has that key
+     * @param keyHere whether this load balancer has the private key
      */
     static boolean isUsable(Status status, boolean keyHere) {
         return switch (status) {
@@ -266,8 +265,8 @@ final class AcmeOrder {
                 return certificate;
             }
         }
-        // Report a failure even if the status is VALID. Here, VALID means that another load balancer completed the
-        // order, so this one lacks the certificate's private key.
+        // Even the status VALID is a failure here. It means that another load balancer completed the order, and we do
+        // not have the certificate's private key.
         String why =
                 order.getError().map(OrderFailure::text).orElse("the order ended with status " + order.getStatus());
         throw OrderFailure.authority(why)

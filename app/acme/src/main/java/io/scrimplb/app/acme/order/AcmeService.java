@@ -66,8 +66,8 @@ public final class AcmeService implements Feature {
     private Instant prunedAt = Instant.EPOCH;
 
     /**
-     * @param registry receives the certificates and challenges. Saved certificates are published in {@link #open}, and
-     *     later changes on the event thread
+     * @param registry receives the certificates and challenges. {@link #open} fills it with the saved certificates.
+     *     Later updates come from the event thread
      */
     public AcmeService(
             AcmeSettings settings,
@@ -114,8 +114,8 @@ public final class AcmeService implements Feature {
         // Report the problems of the service as a whole. Problems with individual certificates are reported through the
         // registry.
         context.addProblems(problems);
-        // Handle membership changes directly on the cluster's thread. If they were queued, this load balancer could
-        // report itself ready before noticing that it must wait for a new peer's certificates.
+        // Handle membership changes synchronously. Otherwise we could report "ready" before noticing that a new peer
+        // has certificates for us.
         peers.watch(Runnable::run, this::viewChanged);
         sharing.open(this::checkForOther);
     }
@@ -133,8 +133,8 @@ public final class AcmeService implements Feature {
     }
 
     /**
-     * Shortens the startup wait for certificates from other load balancers. Called when this process replaces another
-     * process on the same host, which has already saved all its certificates to disk.
+     * Called when this process replaces another on the same host. The old process has saved its certificates to disk,
+     * so startup need not wait long for certificates from peers.
      */
     public void replacesAnother() {
         wait.shorten();
@@ -156,10 +156,9 @@ public final class AcmeService implements Feature {
     }
 
     /**
-     * Tells the service which host names are in use. Certificates are ordered only for these.
+     * Sets the hosts for which certificates may be ordered.
      *
-     * @param hosts the lower-case hosts that applications serve on TLS listeners, each mapped to the permissions of the
-     *     application's owner
+     * @param hosts maps each HTTPS host, in lower case, to the permissions of the application that serves it
      */
     public void held(Map<String, Claims> hosts) {
         Map<String, Claims> now = Map.copyOf(hosts);
@@ -167,7 +166,8 @@ public final class AcmeService implements Feature {
     }
 
     /**
-     * Reports that the proxy has been reconfigured, so that orders waiting for a challenge to go live can continue.
+     * Called after the proxy has been reconfigured. Resumes the certificate orders whose challenges are now being
+     * served.
      *
      * @param challenges the ACME challenges that the proxy now answers
      */
@@ -202,8 +202,8 @@ public final class AcmeService implements Feature {
     }
 
     /**
-     * Returns the reasons why this load balancer is not ready, or an empty list if it is. It becomes ready once all
-     * peers have sent their certificates or the {@link CertificateWait} times out, and then stays ready.
+     * Returns the reasons why this load balancer is not ready. The list becomes empty once all peers have sent their
+     * certificates, or after a timeout (see {@link CertificateWait}). From then on, the list stays empty.
      */
     public List<String> notReady() {
         return wait.tryToEnd()
@@ -242,9 +242,8 @@ public final class AcmeService implements Feature {
     }
 
     /**
-     * Updates whether startup is still waiting for certificates from other load balancers. When the wait ends, the
-     * received certificates are passed to the proxy first, so that they are in use before this load balancer reports
-     * that it is ready.
+     * Checks whether startup is still waiting for certificates from other load balancers. When the wait ends, the
+     * received certificates are installed first. Only then may this load balancer report that it is ready.
      */
     private void updateAwaited() {
         boolean viewed = !state.members().self().isEmpty();
@@ -293,8 +292,8 @@ public final class AcmeService implements Feature {
     }
 
     /**
-     * Stops the service and interrupts its certificate orders. Another load balancer can resume them, and so can this
-     * one after a restart. Idempotent.
+     * Stops the service and interrupts its certificate orders. The orders can be resumed after a restart or by another
+     * load balancer. Idempotent.
      */
     @Override
     public void close() {

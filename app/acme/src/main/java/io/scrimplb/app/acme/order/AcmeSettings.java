@@ -54,9 +54,8 @@ public record AcmeSettings(
     }
 
     /**
-     * Returns whether challenge records are created through a DNS provider ({@code acme.dns}). A provider can keep
-     * several TXT values under one name. An operator's {@code dns-hook} program might replace the existing values
-     * instead.
+     * Returns whether challenge records are created through a DNS provider ({@code acme.dns}). A provider supports
+     * several TXT values per name, whereas a {@code dns-hook} program might not.
      */
     boolean hasDnsProvider() {
         return dns.filter(ProviderSolver.class::isInstance).isPresent();

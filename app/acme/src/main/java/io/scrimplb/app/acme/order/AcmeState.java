@@ -18,9 +18,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * All ACME state of this load balancer: the account, the {@link OrderLedger}, the certificates, the challenges and the
- * peers. The account and the ledger are also saved to disk. If saving fails, they are still used but are lost on
- * restart. Confined to the event thread, except for {@link #now}.
+ * Holds this load balancer's ACME state: the account, order history, certificates, challenges and peers. The account
+ * and the order history are saved to disk, but a failed save is not fatal. Only {@link #now} may be called from outside
+ * the event thread.
  */
 final class AcmeState {
     private static final Logger LOG = LoggerFactory.getLogger(AcmeState.class);
@@ -100,10 +100,8 @@ final class AcmeState {
     }
 
     /**
-     * Returns the current time, truncated to milliseconds, which is the precision of times sent to peers.
-     *
-     * <p>A failed order is identified by its time. If the local record were more precise than a peer's copy, the two
-     * would count as different failures.
+     * Returns the current time, truncated to milliseconds. Failed orders are identified by their timestamps, and peers
+     * exchange only milliseconds. With more precision, the same failure could be counted twice.
      */
     Instant now() {
         return clock.instant().truncatedTo(ChronoUnit.MILLIS);
@@ -142,8 +140,8 @@ final class AcmeState {
     }
 
     /**
-     * Stores a certificate, unless a newer one is already stored for its host. Any private key kept for an unfinished
-     * order for that host is then no longer needed, and is discarded.
+     * Stores a certificate, unless its host already has a newer one. Any pending order for the host is then obsolete,
+     * so the order's private key is discarded.
      *
      * @return whether the certificate was stored
      */
@@ -156,8 +154,8 @@ final class AcmeState {
     }
 
     /**
-     * Makes {@code candidate} the current ACME account if there is no account yet, or if {@code candidate} is older
-     * than the current account. Accounts that the CA no longer knows are ignored.
+     * Adopts an ACME account, unless we already have an account that is at least as old. An account is never adopted if
+     * the CA has stopped recognizing it.
      *
      * @return whether the account was adopted
      */
@@ -247,10 +245,10 @@ final class AcmeState {
     }
 
     /**
-     * Tests the state directory by writing a file to it. Certificates should not be ordered while this fails, because a
-     * restart would lose them.
+     * Checks that the state directory is writable and that no failed write is waiting for a retry. Do not order
+     * certificates unless this check passes, or a restart could lose them.
      *
-     * @return a one-line error message, or empty if the directory is writable and no earlier write still needs a retry
+     * @return a one-line error message, or empty on success
      */
     Optional<String> checkWritable() {
         if (write(PROBE, "") && unwritten.isEmpty()) {

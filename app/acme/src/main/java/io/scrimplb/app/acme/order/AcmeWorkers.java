@@ -23,14 +23,12 @@ import java.util.function.Function;
  */
 final class AcmeWorkers {
 
-    /**
-     * How long {@link #call} waits. The event thread never blocks, so it only takes this long if something is broken.
-     */
+    /** The timeout for {@link #call}. It should never expire, because the event thread does not block. */
     private static final Duration CALL_TIMEOUT = Duration.ofSeconds(30);
 
     /**
-     * How long shutdown waits for the threads that run orders, so that a certificate that the CA has just signed is not
-     * lost.
+     * How long to wait for running certificate orders at shutdown. The wait avoids losing a certificate that was just
+     * issued.
      */
     private static final Duration HANDOVER = Duration.ofMillis(500);
 
@@ -101,10 +99,7 @@ final class AcmeWorkers {
         private final Worker worker = factory.apply("acme-order");
         private final Instant since;
 
-        /**
-         * Settles the race between starting and stopping the task. Both set this flag, and the task runs only if
-         * starting sets it first.
-         */
+        /** Set by {@code run} or {@code stop}, whichever is called first. If {@code stop} wins, the task never runs. */
         private final AtomicBoolean dequeued = new AtomicBoolean();
 
         private volatile boolean stopped;

@@ -20,14 +20,14 @@ import java.util.function.BinaryOperator;
 import java.util.stream.Collectors;
 
 /**
- * The ACME challenges that this load balancer must answer. They include those of other load balancers' orders, because
- * the CA's validation request can arrive at any of them. An order uses this class to wait until its challenge is live
- * on all load balancers. Not thread-safe.
+ * Tracks the pending ACME challenges of the whole cluster. The CA's validation request can reach any load balancer, so
+ * each load balancer must answer every challenge. A certificate order uses this class to wait until all load balancers
+ * are ready. Not thread-safe.
  */
 final class ActiveChallenges {
     /**
-     * A message in which a load balancer lists all ACME challenges that its peers should answer for it. It replaces
-     * that sender's previous list.
+     * A message that asks peers to answer the sender's ACME challenges. Each message contains the complete list and
+     * replaces the previous message.
      *
      * @param revision increases with each change
      */
@@ -55,8 +55,8 @@ final class ActiveChallenges {
     private final Map<String, Orphan> orphans = new TreeMap<>();
 
     /**
-     * The confirmations that we still owe to peers, keyed by member ID. A peer sends us its ACME challenges, and its
-     * future completes once our proxy is ready to answer all of them.
+     * Pending replies to peers that have sent us ACME challenges, keyed by member ID. Each future completes when the
+     * local proxy is ready to answer that peer's challenges.
      */
     private final Map<String, CompletableFuture<Void>> unconfirmed = new TreeMap<>();
 
@@ -100,8 +100,9 @@ final class ActiveChallenges {
     }
 
     /**
-     * Stores the ACME challenges that {@code member} wants this load balancer to answer, replacing any older list from
-     * it. The returned future completes when the local proxy is ready to answer them.
+     * Stores a peer's list of ACME challenges, replacing that peer's older list.
+     *
+     * @return a future that completes when the local proxy is ready to answer the challenges
      */
     CompletableFuture<Void> received(String member, Listing challenges) {
         byMember.merge(member, challenges, BinaryOperator.maxBy(Comparator.comparingLong(Listing::revision)));
@@ -126,8 +127,8 @@ final class ActiveChallenges {
         Set<SharedChallenge> all = new LinkedHashSet<>(own);
         byMember.values().forEach(challenges -> all.addAll(challenges.challenges()));
         orphans.values().removeIf(orphan -> clock.instant().isAfter(orphan.until()));
-        // Keep answering the challenges of peers that have left the cluster, but skip hosts that have a current
-        // challenge. The proxy accepts only one TLS-ALPN-01 challenge per host.
+        // Keep answering challenges from peers that have left. The proxy accepts only one TLS-ALPN-01 challenge per
+        // host, so current members' challenges take precedence.
         Set<String> hosts = all.stream().map(SharedChallenge::host).collect(Collectors.toSet());
         orphans.values().stream()
                 .map(Orphan::challenge)
@@ -151,10 +152,10 @@ final class ActiveChallenges {
     }
 
     /**
-     * Arranges for {@code everywhere} to complete once every load balancer is ready to answer {@code challenge}.
+     * Completes the given future once all load balancers are ready to answer a challenge.
      *
-     * @param since the revision that {@code add} returned for the challenge
-     * @param everywhere the future to complete; the caller cancels it when it stops waiting
+     * @param since the revision at which the challenge was added
+     * @param everywhere the future to complete. Cancel it to stop waiting
      */
     void await(SharedChallenge challenge, long since, CompletableFuture<Void> everywhere) {
         waiting.add(new Waiting(challenge, since, everywhere));
@@ -170,8 +171,8 @@ final class ActiveChallenges {
     }
 
     /**
-     * Notifies the local orders and the peers that were waiting for challenges that are now live. Must be called when a
-     * load balancer leaves or starts answering more challenges.
+     * Notifies waiting orders and peers if their challenges can now be answered. Call this whenever a load balancer
+     * becomes ready for a challenge or leaves the cluster.
      */
     void completeWaiting() {
         byMember.forEach((member, listing) -> {

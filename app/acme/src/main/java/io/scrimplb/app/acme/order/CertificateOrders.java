@@ -215,8 +215,8 @@ final class CertificateOrders {
                         Duration.between(certificate.notBefore(), certificate.notAfter()),
                         state.now());
         askAgain.remove(certificate.host());
-        // Send the certificate to the peers before telling them that the order succeeded. That news stops them from
-        // ordering for this host, so they should already have the certificate.
+        // Send the certificate to the peers before telling them that the order succeeded. Otherwise a peer could be
+        // left without the certificate and see no need to order one.
         sharing.send(certificate);
         context.saveLedgerOf(certificate.host());
         metrics.orderEnded(AcmeMetrics.ISSUED);
@@ -240,8 +240,8 @@ final class CertificateOrders {
     }
 
     /**
-     * Asks the CA, in the background, when a certificate should be renewed. Each call asks about at most one
-     * certificate, skipping those that were asked about recently.
+     * Requests the CA's suggested renewal time for at most one certificate, in the background. Recently checked
+     * certificates are skipped.
      */
     private void askForRenewalInfo(Instant now) {
         if (asking != null || state.account().isEmpty()) {

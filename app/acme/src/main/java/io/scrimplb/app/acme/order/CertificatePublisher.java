@@ -34,10 +34,9 @@ final class CertificatePublisher {
     }
 
     /**
-     * Sets the host names that are in use and may therefore need certificates.
+     * Sets the hosts that may need certificates.
      *
-     * @param hosts the lower-case hosts that applications serve on TLS listeners, each mapped to the permissions of the
-     *     application's owner
+     * @param hosts maps each HTTPS host, in lower case, to the permissions of the application that serves it
      */
     void held(Map<String, Claims> hosts) {
         stale |= !hosts.equals(held);
@@ -100,14 +99,14 @@ final class CertificatePublisher {
     }
 
     /**
-     * Returns whether the proxy should use the ACME certificate stored for {@code host}.
+     * Returns whether the proxy should use the host's own ACME certificate.
      *
      * <p>A certificate that is valid and still being renewed is always used. Any other is a last resort, used only if
-     * neither a certificate file nor a wildcard certificate covers the host.
+     * no certificate file or wildcard covers the host.
      *
-     * @param wanted whether the host's ACME certificate is still being renewed
-     * @param files the names in the operator's currently valid certificate files
-     * @param valid the hosts that have a currently valid ACME certificate
+     * @param wanted whether the certificate is still being renewed
+     * @param files the host names covered by valid certificate files
+     * @param valid the hosts that have a valid ACME certificate
      */
     static boolean isShown(String host, boolean wanted, Set<String> files, Set<String> valid) {
         boolean covered = CertificateNames.covers(files, host) || valid.contains(CertificateNames.wildcard(host));

@@ -26,15 +26,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Shares automatic certificates between this load balancer and the other load balancers. They first exchange a {@link
- * Hello}. Load balancers that use the same CA then replicate the {@link CertificateTable}, and serve and check each
- * other's challenges. Must be used only on the event thread.
+ * Shares automatic certificates among load balancers. Peers first exchange {@link Hello} messages to find out whether
+ * they use the same CA. If so, they replicate the {@link CertificateTable}. They also serve and test each other's
+ * challenges. Confined to the event thread.
  */
 final class CertificateSharing {
     /**
-     * The message with which a load balancer tells a peer that it uses automatic certificates, and from which CA.
+     * Announces that the sender uses automatic certificates.
      *
-     * @param key the sender's {@link SealedBox#publicKey()}, with which the peer encrypts secrets for it
+     * @param authority the sender's CA
+     * @param key the sender's public key, with which peers encrypt secrets; see {@link SealedBox#publicKey()}
      */
     record Hello(
             String authority,
@@ -60,12 +61,12 @@ final class CertificateSharing {
         }
     }
 
-    /** How long an order waits for all load balancers to confirm that they are ready to answer its challenge. */
+    /** How long to wait for all load balancers to confirm that they can answer an ACME challenge. */
     static final Duration SHOW_TIMEOUT = Duration.ofSeconds(10);
 
     /**
-     * How long to wait for a peer that was asked to test a challenge URL. This exceeds the timeout of the {@link
-     * PreflightCheck} that the peer runs, so that it has time to report a failure.
+     * How long to wait for a peer to test a challenge URL. The wait is longer than the peer's own timeout, so that the
+     * peer can report a failure.
      */
     static final Duration CHECK_TIMEOUT = Duration.ofSeconds(12);
 
@@ -106,8 +107,8 @@ final class CertificateSharing {
     private final Set<String> otherAuthority = new HashSet<>();
 
     /**
-     * @param onChange runs after data has arrived from a peer, such as certificates, order history or challenges, and
-     *     when a synchronization with a peer ends
+     * @param onChange called when a peer sends data, such as certificates or challenges. Also called at the end of each
+     *     synchronization with a peer
      */
     CertificateSharing(
             AcmeState state,
@@ -161,12 +162,12 @@ final class CertificateSharing {
 
     /**
      * Sends the periodic hello messages that are due. Also rechecks the orders that are waiting for peers to confirm a
-     * challenge, because a peer that never says hello stops counting after a timeout.
+     * challenge. A silent peer eventually times out, and the order can then proceed without it.
      */
     void tick() {
         for (String id : state.members().dueForHello(state.now())) {
-            // Turn off resending for a peer that appears not to use automatic certificates, because such a peer never
-            // answers.
+            // A peer without automatic certificates never answers. If this peer seems to be one, send the hello only
+            // once.
             boolean once = state.members().nonParticipants(state.now()).contains(id);
             peers.ask(
                     once ? HELLO.withResendInterval(Duration.ZERO) : HELLO,
@@ -252,7 +253,10 @@ final class CertificateSharing {
         return shown.thenApply(done -> "");
     }
 
-    /** Asks another load balancer to fetch a challenge. The result is empty if it does not answer. May be called on any thread. */
+    /**
+     * Asks another load balancer to test a challenge URL. The result is empty if that load balancer does not answer.
+     * May be called on any thread.
+     */
     CompletableFuture<Optional<PreflightCheck.Result>> requestCheck(String id, CheckRequest request) {
         return peers.ask(CHECK, List.of(id), request, CHECK_TIMEOUT, worker)
                 .thenApply(answers -> Optional.ofNullable(answers.get(id))

@@ -43,8 +43,8 @@ final class CertificateStore {
     private static final Duration KEPT = Duration.ofDays(7);
 
     /**
-     * Maximum number of stored certificates. It leaves room for all hosts that need a certificate, plus an equal number
-     * of hosts that no longer do.
+     * Maximum number of stored certificates. It is twice the host limit, to leave room for certificates that are no
+     * longer in use.
      */
     static final int MAX_CERTIFICATES = 2 * WantedCertificates.MAX_HOSTS;
 
@@ -135,10 +135,10 @@ final class CertificateStore {
     }
 
     /**
-     * Makes room for {@code candidate} by evicting the certificate that expires first. Certificates for hosts in {@code
-     * wanted} are never evicted.
+     * Makes room for {@code candidate} by evicting the certificate that expires first.
      *
-     * @return false if nothing can be evicted, or if these rules pick {@code candidate} itself
+     * @param wanted the hosts whose certificates must not be evicted
+     * @return false if nothing can be evicted, or if {@code candidate} itself would be the first to go
      */
     private boolean makeRoom(IssuedCertificate candidate, Set<String> wanted) {
         Optional<IssuedCertificate> first = Stream.concat(certificates.values().stream(), Stream.of(candidate))

@@ -19,21 +19,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The storage behind the replicated table that holds the certificates, the account and the order ledger. A private key
- * is exported only inside a {@link SealedBox}, encrypted for a single receiver. Confined to the event thread.
+ * Exposes the ACME state for replication: certificates, the account and the order history. Private keys are always
+ * encrypted for the receiving peer with {@link SealedBox}. Confined to the event thread.
  */
 final class CertificateTable implements TableStorage<CertificateTable.Entry> {
     /**
-     * The kinds of entries, in the order in which they are fetched from a peer.
+     * The kinds of entries. They are fetched from a peer in this order.
      *
-     * <p>{@code LEDGER} precedes {@code ACCOUNT}, because the receiver uses the ledger to reject an account that the CA
-     * no longer knows.
+     * <p>{@code LEDGER} precedes {@code ACCOUNT}, because the ledger records whether the CA still accepts the account.
      *
-     * <p>{@code CERTIFICATE} precedes {@code HOST_RECORD}, because the record tells the receiver not to order a
-     * certificate for that host. The receiver should have one by then.
+     * <p>{@code CERTIFICATE} precedes {@code HOST_RECORD}. A load balancer that had only the host record would lack the
+     * certificate, yet would not order one.
      */
     enum Kind {
-        /** The part of the order history that is not about a single host, such as the times of recent orders. */
+        /** The history of certificate orders across all hosts, such as the times of recent orders. */
         LEDGER,
         ACCOUNT,
         CERTIFICATE,
@@ -41,11 +40,11 @@ final class CertificateTable implements TableStorage<CertificateTable.Entry> {
     }
 
     /**
-     * One item that load balancers replicate, such as a certificate.
+     * A replicated item, such as a certificate.
      *
-     * @param host the host name; empty for the kinds {@code LEDGER} and {@code ACCOUNT}
-     * @param text the content. It is filled in only when the entry is {@linkplain #export exported} to a peer, because
-     *     finding out which entries differ needs only their versions
+     * @param host the host name; empty if {@code kind} is {@code LEDGER} or {@code ACCOUNT}
+     * @param text the content. Empty until {@link #export} prepares the entry for sending, because comparisons need
+     *     only the version
      */
     record Entry(Kind kind, String host, long version, String text) {
         String key() {

@@ -6,15 +6,14 @@ import java.util.function.LongSupplier;
 /** Decides how long a starting load balancer waits to receive certificates from its peers. Thread-safe. */
 final class CertificateWait {
     /**
-     * How long a starting load balancer normally waits for its peers to send their certificates. This is long enough
-     * for a split cluster to merge. Giving up sooner could leave the load balancer without certificates, so that every
-     * client would get a self-signed certificate.
+     * The normal timeout for receiving certificates from peers at startup. It leaves time for a split cluster to
+     * reunite. If the load balancer gave up too early, its clients would get a self-signed certificate.
      */
     private static final Duration LIMIT = AcmeMembers.SYNC_TIMEOUT;
 
     /**
-     * A shorter timeout for receiving certificates from peers. It applies, for example, when this process replaces
-     * another. It must expire before {@code --replace} stops waiting for the new process to become ready.
+     * The reduced timeout for receiving certificates from peers. It applies during {@code --replace}, among other
+     * cases, so it must expire before the old process gives up on the new one.
      */
     private static final Duration SHORT_LIMIT = Duration.ofSeconds(10);
 
@@ -51,11 +50,11 @@ final class CertificateWait {
     }
 
     /**
-     * Records a change in cluster membership. A new peer may bring certificates, so until {@link #viewHandled} is
-     * called, only the timeout can end the wait.
+     * Records a change in cluster membership. A new peer may bring certificates, so the wait continues until {@link
+     * #viewHandled} is called or the timeout expires.
      *
-     * <p>The timeout restarts when this load balancer joins the cluster, because no certificates could arrive before
-     * then. For the same reason, it restarts when the first peer appears, unless {@code shorten()} was called.
+     * <p>The timeout restarts when this load balancer joins the cluster. It restarts again when the first peer appears,
+     * unless {@code shorten} has been called.
      */
     synchronized void viewChanged(boolean hasAnother) {
         if (!joined || (hasAnother && !metAnother && !shortened)) {
@@ -66,18 +65,15 @@ final class CertificateWait {
         unhandledViews++;
     }
 
-    /**
-     * Records that the caller has finished processing a change in cluster membership. Call {@link #awaiting} first, to
-     * say whether certificates are expected from any new peer.
-     */
+    /** Records that a cluster membership change has been processed. Call {@link #awaiting} before this method. */
     synchronized void viewHandled() {
         unhandledViews--;
     }
 
     /**
-     * Records whether certificates are still expected from other load balancers.
+     * Records whether more certificates are expected.
      *
-     * @param anyone true if at least one may still send some
+     * @param anyone whether any other load balancer may still send certificates
      */
     synchronized void awaiting(boolean anyone) {
         awaiting = anyone;

@@ -10,10 +10,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the operator's program that creates and removes a TXT record in DNS: {@code PROGRAM present|cleanup NAME VALUE},
- * where NAME is {@code _acme-challenge.example.com}. The program has to exit with 0, and only after the record has
- * reached all name servers. It gets no secrets: the value will be public, and the variables {@code SCRIMP_*} are
- * removed from its environment. Blocks.
+ * Creates and removes DNS TXT records by running a program that the operator supplies. Calls block until the program
+ * exits.
+ *
+ * <p>The command line is {@code PROGRAM present|cleanup NAME VALUE}, with a NAME such as {@code
+ * _acme-challenge.example.com}. The program must wait until the record has reached all name servers, and then exit with
+ * status 0.
+ *
+ * <p>The program receives no secrets. VALUE is public, and all {@code SCRIMP_*} environment variables are removed.
  */
 final class DnsHook implements DnsSolver {
     private static final Logger LOG = LoggerFactory.getLogger(DnsHook.class);
@@ -33,8 +37,8 @@ final class DnsHook implements DnsSolver {
     }
 
     /**
-     * Prepares the hook program's calls for the TXT record at {@code name}. If that name is a CNAME, it is not resolved
-     * here; the program must follow it.
+     * Returns an object that creates and removes the TXT record by running the hook program. If {@code name} is a
+     * CNAME, the program is responsible for following it.
      */
     @Override
     public Proof prepare(String name, String value, Predicate<String> permitted) {

@@ -6,12 +6,10 @@ import java.util.function.Predicate;
 /** Creates and removes the TXT records of DNS-01 (RFC 8555, 8.4). Blocks. Thread-safe. */
 interface DnsSolver {
     /**
-     * Works out where the TXT record for a challenge belongs, and returns a handle for creating it. Changes nothing in
-     * DNS yet.
+     * Prepares a challenge's TXT record, without changing DNS yet. Use the returned object to create the record.
      *
-     * @param name a name such as {@code _acme-challenge.example.com}
-     * @param permitted if {@code name} is a CNAME, decides whether the record may be created at the name that it points
-     *     to
+     * @param name the record name, such as {@code _acme-challenge.example.com}
+     * @param permitted if the name is a CNAME, tests whether the record may be created at the CNAME's target
      * @throws IOException with a one-line message that contains no secrets
      */
     Proof prepare(String name, String value, Predicate<String> permitted) throws IOException;

@@ -153,7 +153,7 @@ final class DomainValidation {
         }
     }
 
-    /** Removes a DNS record that an earlier attempt may have left behind when it was stopped during validation. */
+    /** Removes any DNS record left over from an interrupted validation. */
     private void removeLeftover(Authorization authorization) throws InterruptedException {
         Optional<Dns01Challenge> challenge = authorization.findChallenge(Dns01Challenge.class);
         try {
@@ -176,8 +176,8 @@ final class DomainValidation {
     }
 
     /**
-     * Returns whether a challenge TXT record may be created at {@code name} on behalf of an application. Apart from an
-     * optional {@code _acme-challenge} prefix, the name must be one of the domains that {@code rights} allows.
+     * Returns whether an application's rights allow a challenge record at {@code name}. For example, the right to
+     * {@code example.com} also covers {@code _acme-challenge.example.com}.
      */
     static boolean mayWrite(Claims rights, String name) {
         String domain = name.startsWith(RECORD) ? name.substring(RECORD.length()) : name;

@@ -7,20 +7,20 @@ import java.time.temporal.ChronoUnit;
 import java.util.Optional;
 
 /**
- * Lets operators renew a certificate early or retry a failed order without waiting. The request is written to the
- * shared {@link OrderLedger}, where the load balancer that orders certificates picks it up. The ledger's rate limits
- * still apply. Confined to the event thread.
+ * Handles an operator's request to renew a certificate or retry an order immediately. The request is recorded in the
+ * shared {@link OrderLedger}, and the responsible load balancer then places the order. Rate limits still apply.
+ * Confined to the event thread.
  */
 final class EarlyRenewals {
     /**
-     * Minimum age of a certificate before an operator may renew it early. This allows at most four early renewals per
-     * week. Let's Encrypt issues five certificates per week for the same names, so one is left for the regular renewal.
+     * Minimum age of a certificate before an operator may renew it. Let's Encrypt allows five identical certificates
+     * per week. Early renewals can use at most four, which leaves one for the regular renewal.
      */
     static final Duration LEAST_AGE = Duration.ofDays(2);
 
     /**
-     * An operator may renew a certificate once a third of its lifetime has passed, even if it is younger than {@code
-     * LEAST_AGE}. This matters for short-lived certificates.
+     * Lowers the minimum age for short-lived certificates. An operator may always renew after a third of the
+     * certificate's lifetime.
      */
     private static final int AGE_PART = 3;
 

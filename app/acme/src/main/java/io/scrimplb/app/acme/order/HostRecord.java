@@ -10,18 +10,18 @@ import java.util.Optional;
 import java.util.TreeSet;
 
 /**
- * The order history of one host in the {@link OrderLedger}. All load balancers converge on the same record. Immutable.
+ * One host's order history in the {@link OrderLedger}. Immutable. A failure is <em>counted</em> if it counts toward the
+ * CA's rate limits.
  *
- * @param updated when this record was written; the later of two records wins
- * @param failures the times of the failures that the CA counted in the last hour, oldest first
- * @param streak the number of failures of any kind since the last success
- * @param refusals how many of those failures the CA counted
+ * @param updated when this record was written. In a merge, the newer record wins
+ * @param failures the times of the counted failures in the last hour, oldest first
+ * @param streak the number of failures since the last success
+ * @param refusals the number of counted failures since the last success
  * @param notBefore the earliest time for the next attempt
- * @param limitedUntil the end of a rate limit imposed by the CA; not after {@code notBefore}
- * @param reason a one-line description of the last failure; empty after a success and before the first attempt has
- *     ended
+ * @param limitedUntil when the CA's rate limit ends; never later than {@code notBefore}
+ * @param reason why the last attempt failed, in one line; empty if it did not fail
  * @param order the URL of an order that can be resumed
- * @param window the renewal window that the CA suggests
+ * @param window the renewal window suggested by the CA
  */
 record HostRecord(
         Instant updated,
@@ -65,11 +65,8 @@ record HostRecord(
     }
 
     /**
-     * Returns the timestamp for the next version of this record, normally {@code now}.
-     *
-     * <p>The new version needs a later timestamp than this one, or it would lose when load balancers merge their
-     * records. So if a peer with a fast clock has set {@code updated} to the near future, the result is one millisecond
-     * after that.
+     * Returns the timestamp for an update of this record. It is normally the current time. If this machine's clock is
+     * slightly behind, it is the previous timestamp plus 1 ms, so that the update still wins merges.
      */
     private Instant nextUpdate(Instant now) {
         return now.isAfter(updated) || updated.isAfter(now.plus(OrderLedger.FUTURE)) ? now : updated.plusMillis(1);
@@ -135,10 +132,10 @@ record HostRecord(
     }
 
     /**
-     * Returns a copy that reflects an operator's request to order the certificate now. Our own retry delay is cut
-     * short, but a delay imposed by the CA still applies.
+     * Returns a copy with a shorter backoff, because an operator has asked for the certificate now. Delays imposed by
+     * the CA still apply.
      *
-     * @param rest what the retry delay is shortened to, measured from this record's last update
+     * @param rest the new backoff, measured from this record's last update
      */
     HostRecord requested(Duration rest, Instant now) {
         Instant earliest = updated.plus(rest).isAfter(now) ? updated.plus(rest) : now;
@@ -155,7 +152,10 @@ record HostRecord(
                 Optional.of(RenewalSchedule.Window.requested(now)));
     }
 
-    /** Merges the records of two load balancers, keeping the later record and the failure times of both. */
+    /**
+     * Merges this record with another load balancer's copy. The failure times are combined, and all other fields come
+     * from the newer record.
+     */
     HostRecord merged(HostRecord other) {
         HostRecord later = other.updated.isAfter(updated) ? other : this;
         TreeSet<Instant> all = new TreeSet<>(failures);

@@ -77,7 +77,7 @@ final class IssuedCertificate {
         }
     }
 
-    /** @throws GeneralSecurityException if the certificate is not for this host, or the key does not belong to it */
+    /** @throws GeneralSecurityException if the certificate does not match the host or the private key */
     static IssuedCertificate checked(String host, List<X509Certificate> chain, PrivateKey key)
             throws GeneralSecurityException {
         if (chain.isEmpty() || chain.size() > MAX_CHAIN) {
@@ -121,10 +121,7 @@ final class IssuedCertificate {
         return leaf().getNotAfter().toInstant();
     }
 
-    /**
-     * Returns the ID by which load balancers refer to this certificate, which is a prefix of the leaf's SHA-256
-     * fingerprint.
-     */
+    /** Returns this certificate's cluster-wide ID, a truncated SHA-256 fingerprint. */
     String shortName() {
         return shortName;
     }

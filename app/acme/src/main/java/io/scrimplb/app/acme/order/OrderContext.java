@@ -16,9 +16,10 @@ import java.util.concurrent.TimeoutException;
 import org.shredzone.acme4j.exception.AcmeException;
 
 /**
- * Gives a running order access to the local state and to the other load balancers. Orders run on their own threads
- * while the state is confined to the event thread, so most methods wait for that thread. Every wait has a timeout.
- * Thread-safe.
+ * Gives a certificate order access to the local ACME state and to the other load balancers. Thread-safe.
+ *
+ * <p>Each order runs on its own thread, but only the event thread may access the state. Most methods therefore hand
+ * their work to the event thread and wait, always with a timeout.
  */
 final class OrderContext {
 
@@ -110,8 +111,8 @@ final class OrderContext {
      * @throws OrderFailure if a load balancer does not confirm in time
      */
     void show(SharedChallenge challenge) throws OrderFailure, InterruptedException {
-        // Completes when all load balancers serve the challenge. Always cancel it at the end, even after an interrupt,
-        // or it would stay in the waiting list of ActiveChallenges.
+        // Completes when all load balancers are serving the challenge. It must be cancelled on failure, or
+        // ActiveChallenges would hold on to it.
         CompletableFuture<Void> everywhere = new CompletableFuture<>();
         try {
             long revision = workers.call(() -> {
@@ -142,10 +143,7 @@ final class OrderContext {
         });
     }
 
-    /**
-     * Returns the permissions, such as the allowed domains, of the application that serves {@code host}. Returns empty
-     * if no application serves it any longer.
-     */
+    /** Returns the permissions of a host's application, or empty if the host is no longer served. */
     Optional<Claims> rights(String host) throws InterruptedException {
         return workers.call(() -> publisher.rights(host));
     }
@@ -156,8 +154,8 @@ final class OrderContext {
     }
 
     /**
-     * Fetches an HTTP-01 challenge as the CA would, to test that the host name leads to this cluster. If other load
-     * balancers share our certificates, one of them makes the request.
+     * Tests that the host name leads to this cluster, by fetching an HTTP-01 challenge as the CA would. The request is
+     * delegated to another load balancer if possible.
      */
     PreflightCheck.Result fetch(SharedChallenge.Http challenge) throws InterruptedException {
         int port = settings.httpPort();

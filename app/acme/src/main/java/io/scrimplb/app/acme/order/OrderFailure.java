@@ -38,7 +38,10 @@ final class OrderFailure extends Exception {
     private static final Pattern UNAVAILABLE = Pattern.compile("HTTP (429|5[0-9]{2})");
 
     enum Kind {
-        /** The CA rejected the order or validation failed. The CA limits the rate of such failures per host. */
+        /**
+         * The CA rejected the order or could not validate the host. Such failures count towards the CA's per-host rate
+         * limit.
+         */
         AUTHORITY,
         /**
          * The order failed without counting toward the CA's limits, for example because DNS points elsewhere or the
@@ -64,16 +67,16 @@ final class OrderFailure extends Exception {
     }
 
     /**
-     * Creates a failure that does not count toward the CA's rate limits, such as a wrong DNS record. It delays only
-     * this host, and the next attempt can resume the same order.
+     * Creates a failure that does not count toward the CA's rate limits. A wrong DNS record is an example. The order
+     * can be resumed, and orders for other hosts are not delayed.
      */
     static OrderFailure local(String reason) {
         return new OrderFailure(Kind.LOCAL, printable(reason), null, false, true);
     }
 
     /**
-     * Creates a failure for a rejection by the CA. It delays only this host, and the next attempt must start a new
-     * order.
+     * Creates the failure for an order that the CA rejected. The order cannot be resumed. Orders for other hosts are
+     * not delayed.
      */
     static OrderFailure authority(String reason) {
         return new OrderFailure(Kind.AUTHORITY, printable(reason), null, false, false);
@@ -104,12 +107,12 @@ final class OrderFailure extends Exception {
         return unavailable ? failure.forAllHosts() : failure;
     }
 
-    /** Returns a copy with the earliest time at which the CA accepts another attempt. */
+    /** Returns a copy of this failure that forbids a retry before {@code time}. */
     OrderFailure notBefore(Instant time) {
         return new OrderFailure(kind, reason, time, forAllHosts, resumable);
     }
 
-    /** Returns a copy of this failure that pauses the orders for all hosts, as is needed when the CA is down. */
+    /** Returns a copy of this failure that pauses all certificate orders. Use it when the CA is down. */
     OrderFailure forAllHosts() {
         return new OrderFailure(kind, reason, notBefore, true, resumable);
     }
@@ -149,11 +152,11 @@ final class OrderFailure extends Exception {
     }
 
     /**
-     * Returns whether a rejected renewal should be retried as an ordinary new order.
+     * Returns whether to retry a rejected renewal as a new order.
      *
-     * <p>A renewal names the old certificate in its {@code replaces} field (RFC 9773, 5). The CA may reject that field,
-     * for example if the certificate belongs to another account. CAs use different error types for this, so the result
-     * is true for every error except a rate limit or an unknown account.
+     * <p>A renewal refers to the old certificate in its {@code replaces} field (RFC 9773, 5). The CA may reject that
+     * reference, for example if the certificate belongs to another account. The error type varies between CAs, so we
+     * retry after any error except "rate limited" and "unknown account".
      */
     static boolean worthANewOrder(AcmeServerException fault) {
         return !(fault instanceof AcmeRateLimitedException) && !accountUnknown(fault);

@@ -39,8 +39,8 @@ final class OrderLedger {
     private static final Duration LONGEST_AUTHORITY_PAUSE = Duration.ofHours(3);
 
     /**
-     * The longest plausible pause of all orders: the maximum retry delay, plus an hour for jitter and clock skew. A
-     * pause that ends later than this was recorded with a wrong clock, and is ignored.
+     * Sanity limit for a pause that affects all hosts. A longer pause must come from a wrong clock and is ignored. The
+     * extra hour allows for jitter and clock skew.
      */
     private static final Duration LONGEST_PAUSE_FOR_ALL = LONGEST_AUTHORITY_PAUSE.plusHours(1);
 
@@ -53,14 +53,14 @@ final class OrderLedger {
     private static final Duration LONGEST_LOCAL_PAUSE = Duration.ofMinutes(10);
 
     /**
-     * Minimum delay before an attempt requested by an operator, so that repeated requests for one host cannot exhaust
-     * {@link #MAX_ORDERS}.
+     * Minimum pause between attempts when an operator requests a certificate. It keeps repeated requests for one host
+     * from using up the order limit.
      */
     private static final Duration REQUESTED_PAUSE = Duration.ofMinutes(1);
 
     /**
-     * Upper limit for the pause between a successful order and the next order for the same host. Without a pause, a
-     * certificate that is already due for renewal when it is issued would be reordered endlessly.
+     * Maximum cooldown for a host after a successful order. The cooldown prevents an endless loop if a new certificate
+     * is immediately due for renewal.
      */
     private static final Duration LONGEST_REST = Duration.ofDays(1);
 
@@ -80,13 +80,13 @@ final class OrderLedger {
     private static final int MAX_COUNT = 1_000_000;
 
     /**
-     * The part of the order history that affects all hosts. Immutable.
+     * The order history that is common to all hosts. Immutable.
      *
-     * @param notBefore all orders are paused until this time, for example because the CA is unreachable
-     * @param streak the number of consecutive failures that caused such a pause
-     * @param refusals how many of those failures were rejections by the CA
-     * @param lostAccounts the {@link AcmeAccount#shortName IDs} of accounts that the CA no longer knows, oldest first.
-     *     They are remembered so that such an account is not accepted again from a peer
+     * @param notBefore the end of the global pause in ordering, for example after a CA outage
+     * @param streak the number of consecutive failures that affected all hosts
+     * @param refusals the number of CA rejections in that streak
+     * @param lostAccounts the {@link AcmeAccount#shortName IDs} of accounts that the CA no longer recognizes, oldest
+     *     first. This list keeps peers from reintroducing them
      */
     record AllHosts(
             @JsonProperty("all-not-before") Instant notBefore,
@@ -199,10 +199,7 @@ final class OrderLedger {
         return part(hosts);
     }
 
-    /**
-     * Packages {@code records} for saving or sending, together with the data that affects all hosts, such as the times
-     * of recent orders.
-     */
+    /** Returns the given host records together with the ledger's global data, for saving or sending. */
     Part part(Map<String, HostRecord> records) {
         return new Part(all, List.copyOf(orders), new TreeMap<>(records));
     }
@@ -220,10 +217,7 @@ final class OrderLedger {
         return all.lostAccounts().contains(account.shortName());
     }
 
-    /**
-     * Returns the earliest time for a host's next order. The result is not after {@code now} if an order may be placed
-     * immediately.
-     */
+    /** Returns the earliest time for a host's next order. The time may be in the past. */
     Instant nextAttempt(String host, Instant now) {
         Instant byHost = host(host).nextAttempt();
         if (byHost.isAfter(now.plus(FUTURE))) {
@@ -278,8 +272,8 @@ final class OrderLedger {
         if (!failure.isForAllHosts()) {
             all = all.recovered();
         } else if (!pauseForAll(now).isAfter(now)) {
-            // Pause the orders for all hosts, using our own backoff. The CA's Retry-After time may shorten this pause
-            // but never extends it, because a long delay may be meant only for the host that failed.
+            // Pause ordering for all hosts. Honour the CA's Retry-After only if it is shorter than our backoff. A long
+            // Retry-After may apply to this host alone.
             Instant until = now.plus(pause(failure.kind(), all.streak(), all.refusals(), chance));
             Instant asked = failure.notBefore().orElse(until);
             all = all.paused(failure.kind(), asked.isBefore(until) && asked.isAfter(now) ? asked : until);
@@ -287,9 +281,10 @@ final class OrderLedger {
     }
 
     /**
-     * Records that a certificate was issued, and blocks further orders for {@code host} for a while.
+     * Records that a certificate was issued. Further orders for {@code host} are blocked for one day or a tenth of the
+     * certificate's lifetime, whichever is shorter.
      *
-     * @param lifetime the new certificate's lifetime. Orders are blocked for a tenth of it, but at most for one day
+     * @param lifetime the new certificate's lifetime
      */
     void succeeded(String host, Duration lifetime, Instant now) {
         Duration tenth = lifetime.dividedBy(10);
@@ -298,8 +293,8 @@ final class OrderLedger {
     }
 
     /**
-     * Records when the CA suggests renewing the host's certificate. The suggestion is ignored if an operator has asked
-     * for an immediate renewal, because it would overwrite that request.
+     * Records the renewal window that the CA suggests for a host. Does nothing if an operator has requested an
+     * immediate renewal.
      */
     void suggested(String host, RenewalSchedule.Window window, Instant now) {
         if (host(host).window().filter(RenewalSchedule.Window::isRequested).isEmpty()) {
@@ -359,9 +354,8 @@ final class OrderLedger {
     /**
      * Returns the delay before retrying a failed order.
      *
-     * @param streak the number of previous failures of any kind; determines the delay after a local failure
-     * @param refusals the number of previous failures that counted toward the CA's rate limits; determines the delay
-     *     after a rejection by the CA
+     * @param streak the number of previous failures. Used if this failure was local
+     * @param refusals the number of previous rejections by the CA. Used if this failure was a rejection
      */
     private static Duration pause(OrderFailure.Kind kind, int streak, int refusals, double chance) {
         boolean authority = kind == OrderFailure.Kind.AUTHORITY;

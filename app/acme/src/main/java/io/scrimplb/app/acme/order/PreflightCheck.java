@@ -18,19 +18,14 @@ import java.util.Set;
 import java.util.concurrent.TimeoutException;
 
 /**
- * Checks that a host name leads to this cluster before the CA is asked to validate it, because failed validations count
- * toward the CA's rate limits. May block for several seconds. Thread-safe.
+ * Checks that a host name points to this cluster, before ordering a certificate. This avoids failed validations, which
+ * count toward the CA's rate limits. May block for several seconds. Thread-safe.
  *
- * <p>There are two checks. The DNS check requires every address of the host to belong to a load balancer, because the
- * CA may use any of them. The HTTP check fetches the challenge as the CA would.
+ * <p>The HTTP check fetches the challenge, just as the CA will. The DNS check verifies that every address of the host
+ * belongs to a load balancer, because the CA may pick any address.
  *
- * <p>The HTTP check alone decides in two cases:
- *
- * <ul>
- * <li>The load balancers have no public address of the IP version in question. They are then assumed to be behind NAT,
- * as in most clouds.
- * <li>The host {@linkplain #mayBeProxied may be behind a CDN}.
- * </ul>
+ * <p>Other addresses are tolerated if they could belong to a CDN or a NAT gateway. NAT is assumed for an IP version if
+ * no load balancer has a public address of that version.
  */
 final class PreflightCheck {
     enum Outcome {
@@ -51,7 +46,7 @@ final class PreflightCheck {
      */
     record Result(Outcome outcome, String detail) {}
 
-    /** Timeout for the response headers. It is generous for a network round trip but shorter than a CA's timeout. */
+    /** How long to wait for the response headers. CAs wait longer than this. */
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
     /** Maximum response size. The longest challenge response is about 640 bytes. */
@@ -67,7 +62,7 @@ final class PreflightCheck {
         this(TIMEOUT);
     }
 
-    /** @param timeout for the response head; the whole response may take twice as long */
+    /** @param timeout how long to wait for the response headers. The whole response may take twice as long */
     PreflightCheck(Duration timeout) {
         this.timeout = timeout;
         this.client = BoundedHttpClient.remote(timeout, timeout.multipliedBy(2));
@@ -137,12 +132,11 @@ final class PreflightCheck {
     }
 
     /**
-     * Decides whether to hold back a certificate order, given the {@code result} of our own test request for the
-     * challenge URL.
+     * Predicts the outcome of the CA's validation from our own attempt to fetch the challenge.
      *
      * @param resolved all addresses of the host
      * @param own the addresses of all load balancers
-     * @return why the CA's validation would fail, or empty if it may succeed
+     * @return why the validation would fail, or empty if it may succeed
      */
     static Optional<String> objection(
             String host, Result result, Collection<InetAddress> resolved, Set<InetAddress> own) {
@@ -151,8 +145,8 @@ final class PreflightCheck {
             case OTHER ->
                 Optional.of("another server answers at http://" + host + ": " + result.detail()
                         + "; set acme.check to false if the CA can still reach this cluster");
-            // Nobody answered. Block the order only if the host resolves directly to the load balancers. Otherwise they
-            // may be behind NAT, where a machine often cannot reach its own public address although the CA can.
+            // A machine behind NAT often cannot reach its own public address, even though the CA can. So treat silence
+            // as a failure only if the host resolves directly to the load balancers.
             case NOBODY ->
                 own.containsAll(resolved)
                         ? Optional.of("http://" + host + " cannot be reached: " + result.detail()
@@ -162,12 +156,15 @@ final class PreflightCheck {
     }
 
     /**
-     * Returns whether a host's DNS addresses ({@code resolved}) could be those of a CDN or proxy in front of the
-     * cluster. That is ruled out if any of them is a load balancer's address ({@code own}).
+     * Returns whether a host name might point to a CDN or proxy in front of the cluster, rather than directly to a load
+     * balancer.
+     *
+     * @param resolved the addresses to which the name resolves
+     * @param own the addresses of the load balancers
      */
     static boolean mayBeProxied(Collection<InetAddress> resolved, Set<InetAddress> own) {
-        // Require the first address to be clearly outside the cluster. The caller goes on to test the proxy with an
-        // HTTP request, and that request goes to the first address.
+        // Be stricter with the first address, because the HTTP check will connect there. It must definitely be outside
+        // the cluster.
         return resolved.stream().noneMatch(own::contains)
                 && resolved.stream().limit(1).anyMatch(first -> isForeign(first, own));
     }

@@ -16,7 +16,7 @@ record ProviderSolver(ChallengeDns dns) implements DnsSolver {
         TxtRecord record = dns.locate(name, value, permitted);
         return new Proof() {
             /**
-             * Whether adding the record failed. The record may still exist if only the provider's response was lost.
+             * Whether the request to add the record failed. The record might exist anyway, for example after a timeout.
              */
             private boolean refused;
 

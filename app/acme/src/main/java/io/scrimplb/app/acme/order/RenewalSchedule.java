@@ -43,25 +43,25 @@ final class RenewalSchedule {
     private static final double TWO_THIRDS = 2 / 3.0;
 
     /**
-     * The fraction of the lifetime over which renewals are spread, so that certificates issued together are not renewed
-     * together.
+     * The range of jitter in the renewal time, as a fraction of the certificate's lifetime. Jitter keeps certificates
+     * from all being renewed at once.
      */
     private static final double SPREAD = 1 / 30.0;
 
     /**
-     * Renewal starts at the latest when this fraction of a certificate's lifetime is left, even if the CA suggests a
-     * later time. This leaves time for retries.
+     * The last sixth of a certificate's lifetime is reserved for retries. Renewal always starts before then, even if
+     * the CA suggests a later time.
      */
     private static final double RESERVE = 1 / 6.0;
 
     private RenewalSchedule() {}
 
     /**
-     * Returns the hosts that are due for an order, most urgent first. Renewals come before new hosts, starting with the
-     * most overdue, so that many new hosts cannot cause an existing certificate to expire.
+     * Returns the hosts whose certificates should be ordered now. Renewals come first, sorted by due date. New hosts
+     * come last, so that they cannot delay a renewal.
      *
      * @param wanted the hosts that need a certificate
-     * @param renewals the renewal time of each host that has a certificate
+     * @param renewals the renewal time of each existing certificate, by host
      * @param running the hosts with an order in progress on this load balancer
      */
     static List<String> due(
@@ -80,11 +80,10 @@ final class RenewalSchedule {
     }
 
     /**
-     * Returns when to renew a certificate. If the CA has suggested a window, the time normally lies within it.
-     * Otherwise, it is shortly after two thirds of the certificate's lifetime.
+     * Returns when to renew a certificate. By default, renewal is due shortly after two thirds of the lifetime. A
+     * window suggested by the CA takes precedence, unless it is too close to expiry.
      *
-     * @param chance a number in [0, 1) that picks the exact time, to spread out renewals; constant for a given
-     *     certificate
+     * @param chance a number in [0, 1) that spreads out renewals. It must be constant for a given certificate
      */
     static Instant renewalTime(Instant notBefore, Instant notAfter, Optional<Window> suggested, double chance) {
         Duration lifetime = Duration.between(notBefore, notAfter);

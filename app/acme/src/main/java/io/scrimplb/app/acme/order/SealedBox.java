@@ -18,14 +18,13 @@ import javax.crypto.spec.GCMParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * Encrypts text, such as a certificate's private key, so that only one load balancer can read it. Members that relay
- * the message cannot. Thread-safe.
+ * Encrypts text, such as a private key, so that only the recipient load balancer can read it. Thread-safe.
  *
- * <p>ECDH between an ephemeral key and the recipient's key (SP 800-56A, 6.2.2.2) yields a shared secret. Single-step
- * SHA-256 (SP 800-56C, 4.1) derives an AES-256-GCM key from it.
+ * <p>The scheme uses ECDH with an ephemeral key (SP 800-56A, 6.2.2.2), SHA-256 key derivation (SP 800-56C, 4.1) and
+ * AES-256-GCM.
  *
- * <p>Each process generates its own key pair, and sends the public key over a connection on which it has proved that it
- * is a load balancer. A cluster without a secret has no such proof, so a member could pose as a load balancer there.
+ * <p>Each process generates its own key pair. Public keys are exchanged over the cluster connections, which are
+ * authenticated only if the cluster has a secret. Without a secret, any member could pose as a load balancer.
  */
 final class SealedBox {
     private static final int TAG_BITS = 128;
@@ -63,7 +62,7 @@ final class SealedBox {
         try {
             KeyPair fresh = P256.generate();
             byte[] from = fresh.getPublic().getEncoded();
-            // The key is used for this message only, so the initialisation vector may always be the same.
+            // A fixed initialisation vector is safe, because each message has a fresh key.
             Cipher cipher = cipher(Cipher.ENCRYPT_MODE, fresh, reader, from, reader.getEncoded(), context);
             byte[] sealed = cipher.doFinal(text.getBytes(StandardCharsets.UTF_8));
             ByteBuffer out = ByteBuffer.allocate(1 + from.length + sealed.length);

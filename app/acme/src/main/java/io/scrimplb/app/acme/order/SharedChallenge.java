@@ -25,7 +25,7 @@ sealed interface SharedChallenge {
      * @param content the expected response body
      */
     record Http(String host, String token, String content) implements SharedChallenge {
-        /** Matches a token, which the CA generates as at least 128 bits in base64url. */
+        /** Matches an ACME challenge token, which is a base64url string chosen by the CA. */
         static final Pattern TOKEN = Pattern.compile("[A-Za-z0-9_-]{1,512}");
 
         private static final Pattern CONTENT = Pattern.compile("[A-Za-z0-9_-]{1,512}\\.[A-Za-z0-9_-]{1,128}");
@@ -53,10 +53,7 @@ sealed interface SharedChallenge {
 
         private static final String ACME_IDENTIFIER = "1.3.6.1.5.5.7.1.31";
 
-        /**
-         * How far the certificate's validity extends into the past and the future. It is generous to allow for clock
-         * skew.
-         */
+        /** The certificate is valid from a week ago until a week from now, to tolerate clock skew. */
         private static final Duration VALID = Duration.ofDays(7);
 
         public Alpn {

@@ -16,11 +16,11 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 
 /**
- * The hosts that need an ACME certificate, and the reasons why other hosts cannot get one. Orders that the CA would
- * reject are never placed, because the CA limits the rate of failures.
+ * Lists which hosts should get an ACME certificate. Ineligible hosts are filtered out in advance, because failed orders
+ * count against the CA's rate limits.
  *
- * @param hosts the hosts that each need a certificate
- * @param refused the ineligible hosts, each with the reason; at most {@link #MAX_HOSTS}
+ * @param hosts the hosts to order certificates for
+ * @param refused maps each ineligible host to the reason; at most {@link #MAX_HOSTS} entries
  */
 record WantedCertificates(SortedSet<String> hosts, SortedMap<String, Problem> refused) {
     /**
@@ -60,12 +60,12 @@ record WantedCertificates(SortedSet<String> hosts, SortedMap<String, Problem> re
             Set.of("test", "example", "internal", "lan", "home", "corp", "intranet", "private");
 
     /**
-     * Selects the hosts that need a certificate.
+     * Selects the hosts that need an ACME certificate.
      *
-     * @param held the lower-case hosts that applications serve on TLS listeners; no other host ever gets a certificate
-     * @param files the names in the operator's currently valid certificate files
-     * @param valid the hosts that have a currently valid ACME certificate
-     * @param dns whether DNS-01 is available, which wildcards require
+     * @param held the candidates: all hosts served over TLS, in lower case
+     * @param files the host names covered by valid certificate files
+     * @param valid the host names covered by valid ACME certificates
+     * @param dns whether DNS-01 challenges are available. Wildcards require them
      * @param privateAuthority whether the operator runs a private CA
      */
     static WantedCertificates of(
@@ -79,8 +79,8 @@ record WantedCertificates(SortedSet<String> hosts, SortedMap<String, Problem> re
                 Comparator.comparing((String host) -> !valid.contains(host)).thenComparing(Comparator.naturalOrder()));
         for (String host : order) {
             String wildcard = CertificateNames.wildcard(host);
-            // Skip a host that a certificate file or an issued wildcard certificate covers. A wildcard certificate that
-            // has only been ordered does not count, because the order may be slow or fail.
+            // Skip the host if it is already covered by a certificate file or a wildcard certificate. A pending
+            // wildcard order is not enough, because the order may be slow or fail.
             boolean covered = CertificateNames.covers(inFiles, host)
                     || (held.contains(wildcard)
                             && valid.contains(wildcard)
@@ -99,11 +99,12 @@ record WantedCertificates(SortedSet<String> hosts, SortedMap<String, Problem> re
     }
 
     /**
-     * Returns the reason why the CA would not issue a certificate for a host, or empty if it might.
+     * Checks whether a host is eligible for a certificate.
      *
-     * @param host the lower-case name, such as {@code *.example.com} for a wildcard
-     * @param dns whether DNS-01 is available, which wildcards require (RFC 8555, 8.4)
+     * @param host a lower-case host name or wildcard
+     * @param dns whether DNS-01 challenges are available. Wildcards require them (RFC 8555, 8.4)
      * @param privateAuthority whether the operator runs a private CA
+     * @return why the CA would refuse, or empty if the host is eligible
      */
     static Optional<Problem> refusal(String host, boolean dns, boolean privateAuthority) {
         boolean wildcard = host.startsWith(WILDCARD);

@@ -1,21 +1,16 @@
 /**
- * Certificates from an ACME authority (RFC 8555), ordered once and shared by all load balancers of the cluster.
+ * Orders certificates from an ACME authority (RFC 8555) and shares them across the cluster. The entry point is {@link
+ * AcmeService}. All state is confined to one thread; see {@link AcmeWorkers}.
  *
  * <ul>
- *   <li>{@link WantedCertificates} decides which hosts get a certificate. Only hosts that applications claim at TLS
- *       listeners do; a client's connection never causes an order.
- *   <li>{@link RenewalSchedule} decides when a certificate is due, and {@link OrderLedger} when a failed order is tried
- *       again.
- *   <li>{@link CertificateOrders} starts the orders, on the oldest load balancer only. {@link AcmeOrder} is one of
- *       them. All load balancers answer its challenges ({@link ActiveChallenges}); for DNS-01, a {@link DnsSolver}
- *       creates the record.
- *   <li>{@link CertificateSharing} replicates the {@link CertificateTable}, which holds certificates, the account and the ledger.
- *   <li>{@link CertificateStore} keeps certificates in memory and on disk, {@link AcmeState} everything else.
- *   <li>{@link CertificatePublisher} hands the certificates to the proxy.
+ * <li>{@link WantedCertificates} selects the hosts from the applications' TLS routes. Clients cannot trigger an order.
+ * <li>{@link RenewalSchedule} schedules renewals. {@link OrderLedger} schedules retries.
+ * <li>{@link CertificateOrders} starts each {@link AcmeOrder}, on the oldest load balancer only.
+ * <li>{@link ActiveChallenges} lets every load balancer answer challenges. {@link DnsSolver} creates DNS-01 records.
+ * <li>{@link CertificateSharing} replicates the {@link CertificateTable}.
+ * <li>{@link CertificateStore} saves the certificates. {@link AcmeState} saves all other data.
+ * <li>{@link CertificatePublisher} passes the certificates to the proxy.
  * </ul>
- *
- * {@link AcmeService} connects these with the rest of the program. All state belongs to one thread, the event thread;
- * see {@link AcmeWorkers}.
  */
 @NullMarked
 package io.scrimplb.app.acme.order;

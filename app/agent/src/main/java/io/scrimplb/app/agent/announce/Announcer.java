@@ -40,7 +40,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Announces the applications of this process and their health, and drains them when a backend stops. Thread-safe. */
+/**
+ * Announces this process's applications and their health to the load balancers. On a backend, it also drains the
+ * applications at shutdown. Thread-safe.
+ */
 public final class Announcer implements Feature, MembershipEvents {
     private static final Logger log = LoggerFactory.getLogger(Announcer.class);
     private static final long PROBE_SECONDS = 2;
@@ -53,9 +56,8 @@ public final class Announcer implements Feature, MembershipEvents {
         /**
          * Sends an announcement to the load balancers.
          *
-         * @param located the same announcement with more exact addresses, for a load balancer on this machine. It
-         *     includes the address of each application that was found listening somewhere other than its default
-         *     address
+         * @param located the same announcement, but with the applications' actual listening addresses. Sent to load
+         *     balancers on this machine
          */
         void announce(Announcement announcement, Announcement located);
 
@@ -78,8 +80,8 @@ public final class Announcer implements Feature, MembershipEvents {
     private final ApplicationProbe probe;
 
     /**
-     * The actual address of each endpoint that was found listening somewhere other than its default address. The keys
-     * are endpoint identities, such as {@code blog/8081}.
+     * The actual addresses of endpoints that do not listen on their default address. The keys look like {@code
+     * blog/8081}.
      */
     private Map<String, InetAddress> unusual = Map.of();
 
@@ -150,10 +152,7 @@ public final class Announcer implements Feature, MembershipEvents {
                 .toList();
     }
 
-    /**
-     * Returns the endpoints of each application, keyed by application name, as the user defined them. Changes made by
-     * deploys are not included.
-     */
+    /** Returns the user's original definitions, keyed by application name. Changes made by deploys are not included. */
     public Map<String, List<ApplicationDefinition>> defined() {
         return offered.defined();
     }
@@ -262,7 +261,8 @@ public final class Announcer implements Feature, MembershipEvents {
         publish(next);
         announced.run();
         if (!measuring && names.isEmpty()) {
-            // Do not start the probe and load threads until this process has its first application.
+            // This process has never had an application, so avoid starting the threads for probing and load
+            // measurement.
             return;
         }
         conditions.announced(
@@ -292,8 +292,8 @@ public final class Announcer implements Feature, MembershipEvents {
     }
 
     /**
-     * Records where the endpoints in {@code places} were found listening. If that changes an address to which a load
-     * balancer connects directly, the announcement is sent again.
+     * Records the endpoints' actual listening addresses. If a load balancer on this machine connects to them directly,
+     * any change triggers a new announcement.
      */
     synchronized void listenAt(Map<Application, InetSocketAddress> places) {
         Map<String, InetAddress> next = new HashMap<>(unusual);
@@ -338,10 +338,9 @@ public final class Announcer implements Feature, MembershipEvents {
     }
 
     /**
-     * Announces the applications again after the address of this host has changed. Cluster membership is not affected,
-     * because this member opens the connections to the load balancers.
+     * Announces the applications again after the address of this host has changed.
      *
-     * @param address the new address, or null to use the address that the load balancers observe
+     * @param address the new address, or null to let the load balancers use the connection's source address
      */
     public void moved(@Nullable String address) {
         offered.move(address);

@@ -47,20 +47,19 @@ import org.jspecify.annotations.Nullable;
  * Implements {@code scrimp add}, {@code edit} and {@code remove} by modifying application files. Thread-safe; methods
  * may block for several seconds.
  *
- * <p>A change may conflict with applications on other machines, which only the load balancers know. This class
- * therefore has a load balancer check each change first. It then announces the change and polls until the application
- * is served.
+ * <p>First, a load balancer checks the change for conflicts with applications on other machines. Then this class
+ * announces the change and waits until the application is being served.
  */
 public final class ApplicationChanges implements MembershipEvents {
     /**
-     * How long to keep asking the load balancers one question, such as whether an application is served yet. It is long
-     * enough for a backend that has just started to join the cluster.
+     * The timeout for an inquiry to the load balancers, including retries. It gives a newly started backend enough time
+     * to join the cluster.
      */
     private static final Duration PATIENCE = Duration.ofSeconds(10);
 
     /**
-     * Delay before an inquiry to a load balancer is repeated. The delay grows to stay within the load balancer's rate
-     * limit, which is four messages per second from each backend, plus a small burst.
+     * The retry delay for inquiries. It increases with each retry, because a load balancer accepts only about four
+     * messages per second from a backend.
      */
     private static final Backoff ASK_AGAIN = Backoff.ofMillis(50, 1_000);
 
@@ -74,25 +73,22 @@ public final class ApplicationChanges implements MembershipEvents {
     }
 
     /**
-     * A preview of what {@link #remove} would do.
+     * A preview of an application's removal.
      *
-     * <p>A removal does not always edit a file. When an application with access filters disappears, the load balancers
-     * block its URL paths. Removing that application later only lifts the block.
-     *
-     * @param letsIn whether the removal lets endpoints serve that are now excluded for having different filters; see
-     *     {@link Placement#letsIn}
-     * @param change the edit that removes the application from its file; empty if no file changes
+     * @param letsIn whether excluded endpoints would start to receive requests; see {@link Placement#letsIn}
+     * @param change the edit that removes the application from its file. Empty if no edit is needed, for example when
+     *     the removal only unblocks URL paths
      */
     public record Removal(Effects effects, boolean letsIn, Optional<Change> change) {}
 
     /**
-     * A change to an application file that has not been saved yet.
+     * An unsaved change to an application file.
      *
-     * @param name the application that the user named; the file may also define other applications
-     * @param before the current file, whose text is empty if the application is new
-     * @param after the new file. Its path differs if the file moves into this process's state directory
-     * @param setsTarget whether the user gave a target, such as a port. That target replaces any set by {@code scrimp
-     *     deploy}, even if the file stays the same
+     * @param name the application name given by the user. The file may also define other applications
+     * @param before the current file, which is empty for a new application
+     * @param after the new file, which may have moved into the state directory
+     * @param setsTarget whether the user gave a target, such as a port. The user's target always replaces a target set
+     *     by {@code scrimp deploy}
      */
     public record Change(String name, ApplicationFile before, ApplicationFile after, boolean setsTarget) {
         /** Returns the first endpoint of each new or modified application. */
@@ -144,7 +140,7 @@ public final class ApplicationChanges implements MembershipEvents {
     /**
      * An application defined in this process.
      *
-     * @param editable whether it is defined in an application file, which {@link #file} returns
+     * @param editable whether the definition comes from an application file; see {@link #file}
      */
     public record Defined(List<ApplicationDefinition> endpoints, ValueOrigin origin, boolean editable) {}
 
@@ -201,12 +197,12 @@ public final class ApplicationChanges implements MembershipEvents {
     }
 
     /**
-     * Like {@link #file}, but for an API client that will read or replace the file's entire text.
+     * Returns an application's file so that an API client can read or replace the text.
      *
-     * <p>A file that cannot be parsed might not be an application file at all, and could contain secrets. Only a client
-     * on the admin API's Unix socket may see it.
+     * <p>An invalid file is returned only to clients on the admin API's Unix socket. Such a file might not be an
+     * application file at all, and could contain secrets.
      *
-     * @param atSocket whether the client is connected through that socket
+     * @param atSocket whether the client is connected through the Unix socket
      */
     public Optional<ApplicationFile> fileToEdit(String name, boolean atSocket) throws RefusedException {
         Optional<ApplicationFile> found = file(name);
@@ -249,8 +245,9 @@ public final class ApplicationChanges implements MembershipEvents {
             }
             ApplicationFile before = valid(present.get(), name);
             ApplicationFile after = before.with(flag, settings);
-            // Application files in the private directory are exempt from allowed-dirs. So do not move a file there
-            // while it still names a directory or socket from before this edit: that path would no longer be checked.
+            // The allowed-dirs restriction does not apply to application files in the private directory. Moving a file
+            // there could therefore make a forbidden path usable. Allow the move only if this edit replaces all paths
+            // in the old definition.
             boolean mayMove = before.endpoints(name).stream().noneMatch(one -> keepsPath(one, flag));
             return checked(new Change(
                     name, before, mayMove ? files.directories().privateIfNecessary(after, name) : after, setsTarget));
@@ -262,8 +259,8 @@ public final class ApplicationChanges implements MembershipEvents {
     }
 
     /**
-     * Returns whether {@code endpoint} still uses one of its current directory or socket paths after {@code flag} is
-     * applied. A new target replaces the served path, but not the php-fpm socket.
+     * Returns whether any of the endpoint's file system paths would survive an edit. An edit that sets a new target
+     * replaces every path except the php-fpm socket. Other edits keep all paths.
      */
     private static boolean keepsPath(ApplicationDefinition endpoint, ApplicationFlag flag) {
         return endpoint.local()
@@ -357,8 +354,8 @@ public final class ApplicationChanges implements MembershipEvents {
                 }
             }
             Placement served = ask(Inquiry.Question.SERVING, named);
-            // If the user gave a target, let it replace the one set by an earlier deploy. This step cannot be rolled
-            // back, so it comes last.
+            // If the user gave a target, such as a port, discard any target set by "scrimp deploy". This step comes
+            // last because it cannot be rolled back.
             List<String> ofDeploy = change.setsTarget()
                     ? deploys.returnToDefinition(named.name()).join()
                     : List.of();
@@ -493,8 +490,9 @@ public final class ApplicationChanges implements MembershipEvents {
     }
 
     /**
-     * Sends one inquiry. A load balancer sends it to itself, while a backend tries a different load balancer in each
-     * round.
+     * Sends an inquiry to one load balancer. If this process is a load balancer, it asks itself.
+     *
+     * @param round the attempt number, which a backend uses to rotate through the load balancers
      */
     private void inquire(Inquiry inquiry, int round) {
         cluster.get().ifPresent(joined -> {
@@ -520,8 +518,8 @@ public final class ApplicationChanges implements MembershipEvents {
     }
 
     /**
-     * Returns what {@link #remove} would do, or empty if there is nothing to remove. Even an application that is
-     * already gone may have left blocked URL paths at the load balancers.
+     * Previews the removal of an application. Returns empty if there is nothing to remove. If the application is
+     * already gone, a removal may still unblock its URL paths on the load balancers.
      */
     public synchronized Optional<Removal> previewRemoval(String name) throws RefusedException {
         Optional<ApplicationFile> home = files.directories().find(name);
@@ -531,9 +529,9 @@ public final class ApplicationChanges implements MembershipEvents {
             if (canAskAbout(name)) {
                 Placement answer =
                         ask(Inquiry.Question.REMOVING, Application.named(name).closed(0));
-                // 'scrimp remove' has two uses that delete no definition: unblocking the paths of an application that
-                // is already gone, and admitting endpoints that were excluded for having different filters. Leave the
-                // files alone in both cases.
+                // 'scrimp remove' has two uses that change no file. The first is to unblock the URL paths of an
+                // application that is already gone. The second is to admit endpoints that were excluded for having
+                // different filters.
                 if (!answer.takesAway().isEmpty() && (definition.isEmpty() || answer.letsIn())) {
                     return Optional.of(new Removal(effects(answer), answer.letsIn(), Optional.empty()));
                 }
@@ -577,8 +575,8 @@ public final class ApplicationChanges implements MembershipEvents {
             }
             Effects effects = effects(ask(Inquiry.Question.REMOVING, definition));
             if (!isServed(definition)) {
-                // Ask before deleting a definition that is not being served. The user may not mean to delete it,
-                // because 'scrimp remove' is also the command for making load balancers accept an excluded definition.
+                // This definition is not being served, perhaps because the load balancers have blocked it. 'scrimp
+                // remove' also lifts such blocks, so the user may not intend to delete anything. Ask for confirmation.
                 String warning = name + " has a definition in " + file.path()
                         + " that is not currently in effect, and that definition would be deleted";
                 return new Effects(List.of(warning), List.of(), true).and(effects);
@@ -589,10 +587,7 @@ public final class ApplicationChanges implements MembershipEvents {
         }
     }
 
-    /**
-     * Returns where else the application is defined. That other definition would take effect if the application were
-     * removed from {@code file}.
-     */
+    /** Looks for a definition of the application outside {@code file}, and returns its location. */
     private Optional<String> otherDefinition(String name, ApplicationFile file) {
         ValueOrigin own = new ValueOrigin.InFile(file.path().toString(), 0, 0);
         int endpoints = announcer.defined().getOrDefault(name, List.of()).size();
@@ -605,9 +600,9 @@ public final class ApplicationChanges implements MembershipEvents {
     }
 
     /**
-     * Returns whether this process can ask a load balancer about the named application. There must be one in the
-     * cluster. Also, a backend cannot send names such as {@code blog@blog.example.com}, which load balancers give to
-     * tenants' applications.
+     * Returns whether this process can ask a load balancer about an application. The cluster must have a load balancer.
+     * If this process is a backend, the name must also be valid in an announcement. For example, {@code
+     * blog@blog.example.com} is not valid.
      */
     private boolean canAskAbout(String name) {
         return cluster.get()
@@ -622,9 +617,9 @@ public final class ApplicationChanges implements MembershipEvents {
     /**
      * Performs a removal returned by {@link #previewRemoval}.
      *
-     * <p>When an application with access filters disappears, the load balancers block its URL paths, so that requests
-     * do not fall through to an unprotected application. This removal is deliberate, so they are asked to lift the
-     * block.
+     * <p>When a protected application disappears, load balancers block its URL paths so that requests cannot fall
+     * through to an unprotected application. A deliberate removal needs no such block, so this method asks for the
+     * paths to be unblocked.
      *
      * @return one-line notes for the user about paths that may still be blocked
      */

@@ -30,11 +30,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds and saves the files that define this process's applications. Thread-safe.
+ * Finds and saves this process's application files. Thread-safe.
  *
- * <p>A file is either in {@code application-config-dir} or in an optional private directory inside the state directory
- * (see {@link ApplicationDirectories}). This class is also the application source for the private directory, and locks
- * the state directory before reading it.
+ * <p>A file is either in {@code application-config-dir} or in a private directory under the state directory; see {@link
+ * ApplicationDirectories}. This class is also the {@code ApplicationSource} for the private directory. It locks the
+ * state directory before reading from there.
  */
 final class ApplicationFiles implements ApplicationSource {
     private static final Logger log = LoggerFactory.getLogger(ApplicationFiles.class);
@@ -57,9 +57,9 @@ final class ApplicationFiles implements ApplicationSource {
     private volatile List<Problem> startProblems = List.of();
 
     /**
-     * @param common the source for {@code application-config-dir}; it must be started before this one
-     * @param configured the source for the configuration file
-     * @param allowedUnits the systemd services that the files may name
+     * @param common supplies the applications in {@code application-config-dir}; must be started first
+     * @param configured supplies the applications in the configuration file
+     * @param allowedUnits the systemd services that application files may refer to
      */
     ApplicationFiles(
             Optional<DirectoryApplications> common,
@@ -106,9 +106,9 @@ final class ApplicationFiles implements ApplicationSource {
     }
 
     /**
-     * Passes the applications and problems of this source to the consumer, together with any errors from starting it.
+     * Publishes the current applications and problems, including any startup errors.
      *
-     * @param fresh the result of rereading the directory, or null to repeat the previous result
+     * @param fresh the directory's new contents, or null to reuse the previous contents
      */
     private void report(@Nullable Contents fresh) {
         // Lock on 'worker', not on 'this', to avoid a deadlock. The directory watcher's thread calls this method, and
@@ -165,8 +165,8 @@ final class ApplicationFiles implements ApplicationSource {
     }
 
     /**
-     * Returns whether {@code origin} is the application file that defines {@code name}, as opposed to a flag, a
-     * container or the main configuration file. Performs no file I/O.
+     * Returns whether {@code origin} is an application file that defines the given application. The main configuration
+     * file does not count. Performs no file I/O.
      */
     boolean defines(String name, ValueOrigin origin) {
         return common.flatMap(source -> source.origin(name))
@@ -175,8 +175,8 @@ final class ApplicationFiles implements ApplicationSource {
     }
 
     /**
-     * Saves {@code file} and rereads its directory at once, so that this process uses the new definition of {@code
-     * application} by the time this method returns.
+     * Saves a file and rereads its directory. When this method returns, the process is using the application's new
+     * definition.
      */
     synchronized void save(ApplicationFile file, String application) throws IOException {
         Optional<DirectoryApplications> home =

@@ -22,18 +22,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks that each announced application listens on the address that its requests will be sent to, and logs a warning
- * if it does not. A TCP port is tested by connecting to it, and a UDP port is looked up in the kernel's socket table.
- * Thread-safe.
+ * Logs a warning if an announced application is not listening at its expected address. TCP ports are tested by
+ * connecting. UDP ports are looked up in the kernel's socket table. Thread-safe.
  */
 final class ApplicationProbe implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(ApplicationProbe.class);
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(1);
 
-    /**
-     * How often to look again for an application that has several possible addresses, in case it has started listening
-     * or has moved.
-     */
+    /** Interval between attempts to find out which of several possible addresses an application listens on. */
     private static final Duration REPEAT = Duration.ofSeconds(1);
 
     private final Function<Application, List<InetSocketAddress>> addresses;
@@ -68,7 +64,7 @@ final class ApplicationProbe implements AutoCloseable {
     /**
      * Probes the applications asynchronously.
      *
-     * @param follow whether to keep watching for an application that moves to another of its candidate addresses
+     * @param follow whether to keep checking afterwards, in case an application starts listening on a different address
      */
     void check(List<Application> applications, boolean follow) {
         worker.execute(() -> {
@@ -80,7 +76,7 @@ final class ApplicationProbe implements AutoCloseable {
         });
     }
 
-    /** Returns a future that completes with the unresponsive applications once all pending probes have finished. */
+    /** Returns a future for the set of unresponsive applications. It completes after all pending probes. */
     CompletableFuture<Set<Application>> silent() {
         return worker.submit(() -> places.keySet().stream()
                 .filter(one -> reported.contains(place(one)))
@@ -101,9 +97,8 @@ final class ApplicationProbe implements AutoCloseable {
     }
 
     /**
-     * Returns whether the address at which the application was found must be rechecked regularly. For example, 10.0.0.5
-     * stops working if the application restarts and binds only to loopback. 127.0.0.1 is not rechecked, because it
-     * works for both loopback and wildcard binds.
+     * Returns whether the application's address must be rechecked regularly. An application found at 10.0.0.5 might
+     * restart and listen only on loopback. An application found at 127.0.0.1 is assumed to stay reachable there.
      */
     private boolean mayMove(Application application) {
         InetSocketAddress place = places.get(application);
@@ -136,8 +131,8 @@ final class ApplicationProbe implements AutoCloseable {
     private boolean locate(Application application) {
         List<InetSocketAddress> tried = addresses.apply(application);
         if (application.endpoint() != null && tried.size() == 1) {
-            // Use the only candidate address without probing it. This code runs for every announcement, and
-            // announcements are frequent when containers come and go.
+            // There is only one candidate address, so skip the probe. Probing would be costly, because this code runs
+            // whenever a container starts or stops.
             places.put(application, tried.get(0));
             return true;
         }

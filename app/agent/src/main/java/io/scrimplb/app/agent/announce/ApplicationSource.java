@@ -30,8 +30,8 @@ public interface ApplicationSource extends AutoCloseable {
     }
 
     /**
-     * Returns the display name of this source, which is also used as the subject of its problems. This is the related
-     * configuration key or command, such as {@code application-config-dir}.
+     * Returns the name that identifies this source in messages and problem reports. The name is a configuration key or
+     * a command, such as {@code application-config-dir}.
      */
     String name();
 

@@ -50,8 +50,8 @@ public final class ApplicationTunnels implements Feature, MembershipEvents {
         context.addListener(this);
         context.addProblems(() -> tunnels.isEmpty() ? List.of() : applications.problems());
         context.addProblems(() -> tunnels.isEmpty() ? List.of() : tunnels.get().problems());
-        // A backend that uses tunnels is not ready until one is open. This includes auto mode, in which the first
-        // requests use a tunnel even if later ones connect directly.
+        // A backend that uses tunnels is not ready until one is open. This includes "auto" mode, which starts out using
+        // the tunnel.
         context.addReadinessCheck(() -> role == Role.BACKEND && mode != TunnelMode.OFF && count() == 0
                 ? List.of("no tunnel is open")
                 : List.of());
@@ -70,8 +70,8 @@ public final class ApplicationTunnels implements Feature, MembershipEvents {
     }
 
     /**
-     * Records whether this process has any applications. A load balancer keeps tunnels to its peers only while it has
-     * some.
+     * Records whether this process hosts any applications. A load balancer without applications opens no tunnels to its
+     * peers.
      */
     synchronized void offers(boolean any) {
         if (any != offering) {
@@ -128,8 +128,8 @@ public final class ApplicationTunnels implements Feature, MembershipEvents {
     }
 
     /**
-     * Stops reacting to cluster changes, because a new process is replacing this one. The open tunnels keep carrying
-     * requests until the new process has its own.
+     * Stops reacting to cluster changes while this process is being replaced. The existing tunnels keep carrying
+     * requests until the new process has opened its tunnels.
      */
     @Override
     public synchronized void release() {

@@ -24,8 +24,8 @@ record ContainerService(ContainerWatcher watcher, String application) implements
     }
 
     /**
-     * Starts the application's newest container and all its other containers with the same image. Those with a
-     * different image are taken to be earlier versions, and stay stopped.
+     * Starts the application's containers that use the same image as its newest container. The other containers are
+     * assumed to be earlier versions, and stay stopped.
      */
     @Override
     public CompletableFuture<?> start() {

@@ -22,8 +22,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 
 /**
- * Lets the code that deploys applications and stops idle ones act on this process: change what is announced, ask load
- * balancers to queue requests, and run health checks. Thread-safe.
+ * Provides the operations needed to deploy an application or put it to sleep. These include changing the announcement,
+ * asking load balancers to queue requests, and running health checks. Thread-safe.
  */
 record DeployHost(
         OfferedApplications offered, Announcer announcer, ApplicationAddresses addresses, LocalApplications local)
@@ -43,8 +43,8 @@ record DeployHost(
     }
 
     /**
-     * Returns the service that stops and starts an application. A containerized application can only control its own
-     * containers, never a systemd unit.
+     * Returns the service used to stop and start an application. For a containerized application, any configured
+     * systemd unit is ignored. Such an application may control only its own containers.
      */
     @Override
     public Optional<Service> of(String application, SleepConfig sleep) {
@@ -70,13 +70,12 @@ record DeployHost(
                 .map(Map.Entry::getKey)
                 .collect(Collectors.toSet());
         announcer.checks().hold(held);
-        // Suppress the "missing Unix socket" problem for applications that were stopped on purpose. Keep it for those
-        // that failed to start, because it may explain the failure.
+        // Suppress the "missing Unix socket" problem for applications that were stopped on purpose. Keep it for
+        // applications that failed to start, since it may explain the failure.
         local.hold(held.stream().filter(name -> !failedToStart.contains(name)).collect(Collectors.toSet()));
         ConditionReports conditions = announcer.drains().reports();
-        // Refresh the list of failing endpoints before the load balancers are told to resume sending requests.
-        // Otherwise, an application that has just started could be reported as failing because its socket was missing
-        // earlier.
+        // An application that has just started may still be listed as failing. Refresh the list before telling the load
+        // balancers to resume sending requests.
         conditions.failing(local.failing());
         conditions.hold(modes, failedToStart);
     }
@@ -92,8 +91,8 @@ record DeployHost(
     }
 
     /**
-     * Runs a health check against the first address in {@code places} that does not refuse the connection. Real
-     * requests choose among the addresses in the same way.
+     * Runs a health check. If an address refuses the connection, the check moves on to the next address, just as a real
+     * request would.
      */
     private CompletableFuture<CheckResult> check(Application endpoint, List<InetSocketAddress> places, boolean strict) {
         return announcer.checks().checkOnce(endpoint, places.get(0), strict).thenCompose(result -> {

@@ -21,18 +21,18 @@ import java.util.stream.Collectors;
 /**
  * Provides the applications defined in a directory such as {@code application-config-dir}. Thread-safe.
  *
- * <p>An application that disappears is kept briefly, in case its file is being rewritten or renamed. If a new error
- * appears in any file meanwhile, the definition may have moved into that broken file. The application is then kept
- * until the error is fixed.
+ * <p>When a definition disappears, the application is kept for a short grace period, in case its file is being
+ * rewritten or renamed. If any file becomes invalid during that period, the application is kept until the file is
+ * fixed. The invalid file might contain the missing definition.
  */
 final class DirectoryApplications implements ApplicationSource {
     /**
-     * How long an application is still served after it disappears from the directory. This gives the directory watcher
-     * time to notice if the definition has only moved to another file, even an invalid one.
+     * How long an application is still served after it disappears from the directory. The definition may just have
+     * moved to another file, which the directory watcher needs time to notice.
      */
     static final Duration GRACE = Duration.ofMillis(800);
 
-    /** An invalid file is reported once for each application that it used to define, but at most this many times. */
+    /** When a file becomes invalid, a problem is reported for each application in it, up to this limit. */
     private static final int MAX_OUTDATED = 5;
 
     /** An application that has disappeared from the directory. */
@@ -91,8 +91,8 @@ final class DirectoryApplications implements ApplicationSource {
     }
 
     /**
-     * Rescans the directory immediately after this process has changed a file. If the application is now missing, the
-     * removal was intentional and no grace period applies.
+     * Rescans the directory at once. Call this after editing an application's file. If the edit removed the
+     * application, the removal takes effect without the usual grace period.
      */
     void changed(String application) {
         watcher.ifPresent(ApplicationDirectoryWatcher::scanNow);

@@ -68,16 +68,16 @@ public final class HostedApplications {
         this.addresses = new ApplicationAddresses(role, advertised, admin);
         this.tunnels =
                 new ApplicationTunnels(role, tunnel, () -> audience.membership().orElseThrow(), addresses, metrics);
-        // This process opens a port for each directory or Unix socket that it serves. A load balancer faces the
-        // internet, so it binds those ports to loopback unless tunnels are off.
+        // LocalApplications opens one port per served directory or Unix socket. On a load balancer, bind these ports to
+        // loopback to keep them off the internet. If tunnels are off, however, other hosts need direct access.
         this.local = new LocalApplications(
                 this::admits, role == Role.BACKEND ? onlyTunnels : tunnel != TunnelMode.OFF, state, directories);
         addresses.ownPorts(port -> local.ports().contains(port));
 
         List<ApplicationSource> sources = new ArrayList<>();
         this.configured = new ConfiguredApplications(loaded);
-        // An application file can override an --app flag. Start the directory source first, so that an overridden flag
-        // never takes effect.
+        // An application file can override an --app flag. Load the files before the flags, so that an overridden flag
+        // does not take effect even briefly.
         Optional<DirectoryApplications> directory = loaded.applicationDirectory()
                 .map(path -> new DirectoryApplications(path, files, Worker.named("removed-files")));
         directory.ifPresent(sources::add);
@@ -139,8 +139,8 @@ public final class HostedApplications {
                 }
             }
         }));
-        // List the announcer before the deploys, because listeners are called in this order. The announcer stores the
-        // load balancers' drain progress, which the deploys then read.
+        // Listeners are called in list order. 'announcer' must come first, because it records the drain progress that
+        // 'deploys' reads.
         return List.of(
                 announcer,
                 deploys,
@@ -178,8 +178,9 @@ public final class HostedApplications {
     }
 
     /**
-     * Returns whether to accept a connection to a port on which this process serves a directory or Unix socket. Only
-     * load balancers and health checks may connect, because anyone else would bypass the application's access filters.
+     * Returns whether to accept a connection to an application that this process serves itself (a directory or Unix
+     * socket). Only load balancers and health checks may connect. Anyone else would bypass the application's access
+     * filters.
      */
     private boolean admits(InetSocketAddress from, InetSocketAddress to) {
         if (audience.hasDialled(from, to)

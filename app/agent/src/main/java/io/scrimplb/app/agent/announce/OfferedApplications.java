@@ -49,18 +49,15 @@ final class OfferedApplications {
     private final Problems problems = new Problems();
 
     private Predicate<String> isFlag = application -> false;
-    /**
-     * The name of the source that defines each application, keyed by application name. Includes applications that are
-     * not announced because of an error.
-     */
+    /** Maps each application name to the name of its source. Includes applications that could not be announced. */
     private Map<String, String> origins = Map.of();
 
     private Overlay overlay = Overlay.NONE;
     private Runnable definitionsChanged = () -> {};
 
     /**
-     * The endpoint definitions as the sources provide them, without the overrides made by deploys and sleep. Keyed by
-     * application name.
+     * The original endpoint definitions, by application name. Deploying an application or putting it to sleep does not
+     * change this map.
      */
     private volatile Map<String, List<ApplicationDefinition>> defined = Map.of();
 
@@ -71,8 +68,8 @@ final class OfferedApplications {
     private volatile Map<String, Application> endpoints = Map.of();
 
     /**
-     * One placeholder for each invalid or conflicting definition. It makes the load balancers block that definition's
-     * routes.
+     * Placeholders for invalid or conflicting definitions. Announcing a placeholder makes the load balancers block the
+     * definition's routes.
      */
     private List<Application> closed = List.of();
 
@@ -119,7 +116,7 @@ final class OfferedApplications {
     }
 
     /**
-     * Replaces the overrides that apply on top of the definitions, such as a new port set by a deploy.
+     * Sets the runtime overrides for the application definitions. For example, a deployment may override the port.
      *
      * @return whether the announcement or any unannounced endpoint has changed
      */
@@ -132,10 +129,9 @@ final class OfferedApplications {
     }
 
     /**
-     * Sets how to recognize applications that come from an {@code --app} flag. An application file of the same name
-     * overrides such an application.
+     * Specifies which applications come from the {@code --app} flag. An application file may override them.
      *
-     * @param names tests whether the named application is defined by {@code --app}
+     * @param names returns true for the name of such an application
      */
     synchronized void flags(Predicate<String> names) {
         isFlag = names;
@@ -155,16 +151,16 @@ final class OfferedApplications {
     }
 
     /**
-     * Returns all endpoints, even unannounced ones, such as the old target of a deploy that is still finishing its
-     * requests.
+     * Returns all endpoints, whether announced or not. After a deploy, for example, the old endpoint is no longer
+     * announced but may still be finishing requests.
      */
     Collection<Application> reachable() {
         return endpoints.values();
     }
 
     /**
-     * Returns the actual IP address and port for an endpoint definition, which may give only a host name or a
-     * directory. Also finds endpoints that are not announced.
+     * Returns an endpoint with its actual IP address and port. The definition itself may give only a host name or a
+     * directory. Works for unannounced endpoints too.
      */
     Optional<Application> resolved(ApplicationDefinition endpoint) {
         return Optional.ofNullable(endpoints.get(place(endpoint)));
@@ -223,16 +219,16 @@ final class OfferedApplications {
                     continue;
                 }
                 if (name.equals(DockerConfig.NAME) && unreadable.containsKey(application.name())) {
-                    // Keep the name reserved for its application file, even though the file is invalid. Otherwise, a
-                    // typo in the file would let a container take over the name.
+                    // An invalid application file still reserves the application's name. Otherwise, a typo would let a
+                    // container take over the name.
                     origins.putIfAbsent(application.name(), unreadable.get(application.name()));
                 }
                 String first = origins.computeIfAbsent(application.name(), unused -> name);
                 if (first.equals(name)) {
                     all.add(application);
                 } else if (first.equals(Subject.APPLICATION_FILE) && isFlag.test(application.name()) && isFirst(name)) {
-                    // A file overrides this --app flag. Warn the user, because deleting the file would put the flag
-                    // back into effect and serve the application without the protection configured in the file.
+                    // A file overrides this --app flag. Warn, because deleting the file would not remove the
+                    // application. The flag would keep serving it, without the file's protective filters.
                     found.add(AgentProblem.APPLICATION_FLAG_OVERRIDDEN.of(application.name()));
                 } else {
                     skipped.add(application);
@@ -279,8 +275,8 @@ final class OfferedApplications {
             String source = origins.getOrDefault(one.name(), "");
             if (one.local().isEmpty()
                     && local.ports().contains(one.application().applicationPort())) {
-                // Reject this application: it points at a port on which this process serves another application's
-                // directory or socket. Clients could use it to bypass that application's filters.
+                // The definition points at an internal port that serves another application. Reject it, or clients
+                // could reach that application without passing its filters.
                 skipped.add(one);
                 found.add(ofSource(
                         source,
@@ -327,8 +323,8 @@ final class OfferedApplications {
     }
 
     /**
-     * Returns the endpoint with its host name replaced by an IP address. If there is no usable address, the application
-     * keeps its routes but loses this endpoint.
+     * Resolves the endpoint's host name to an IP address. If there is no usable address, returns the application with
+     * its routes but without the endpoint.
      */
     private Application resolved(Application application, Consumer<Problem> problem) {
         NamedEndpoint endpoint = application.endpoint();

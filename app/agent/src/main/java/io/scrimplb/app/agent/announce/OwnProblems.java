@@ -33,14 +33,13 @@ import org.jspecify.annotations.Nullable;
  */
 final class OwnProblems implements Feature, MembershipEvents {
     /**
-     * Kinds of problems that are not worth sending to the load balancers. They notice a bad connection ("link")
-     * themselves, and a drain is intentional.
+     * Kinds of problems that are not sent to the load balancers. A load balancer can detect a bad connection ("link")
+     * by itself, and draining ("drain") is intentional.
      */
     private static final Set<String> NOT_SENT = Set.of("link", "drain");
 
     /**
-     * While all is well and nothing changes, problems are collected only once per this many periodic checks, to save
-     * CPU time.
+     * While the process is healthy and nothing changes, only one in five scheduled checks is run. This saves CPU time.
      */
     private static final int CALM_CHECKS = 5;
 
@@ -79,8 +78,8 @@ final class OwnProblems implements Feature, MembershipEvents {
         if (role == Role.BACKEND) {
             context.addProblems(() -> silent);
         }
-        // Choose which problems to send to the load balancers. A backend sends all of its problems. A load balancer
-        // sends only those of the directories and sockets that it serves.
+        // A backend reports all of its problems to the load balancers. A load balancer reports only problems with the
+        // directories and Unix sockets that it serves.
         context.addCheck(() -> check(role == Role.BACKEND ? context::problems : local::problems));
     }
 
@@ -132,8 +131,8 @@ final class OwnProblems implements Feature, MembershipEvents {
         List<MemberProblems.Entry> entries =
                 problems.stream().map(ReportedProblems::toEntry).toList();
         MemberProblems next = new MemberProblems(entries, local.targets(), announcer.hasEngineOutage());
-        // Resend unchanged problems when the cluster membership changes. A load balancer whose address has changed
-        // joins as a new member and needs to receive them again.
+        // Also resend the problems after a membership change. A load balancer may have rejoined under a new address and
+        // need them again.
         if (moved || !next.equals(sent)) {
             audience.membership().ifPresent(joined -> {
                 joined.problems(next);
@@ -143,10 +142,10 @@ final class OwnProblems implements Feature, MembershipEvents {
     }
 
     /**
-     * Returns the addresses to check to find out whether an application is listening.
+     * Returns the addresses on which the application is expected to listen.
      *
-     * <p>Behind NAT, the advertised address belongs to the gateway and may be unreachable from here. If no address is
-     * local, the wildcard address is therefore added, which matches any local socket on the application's port.
+     * <p>Behind NAT, these may all be gateway addresses that cannot be checked from here. In that case, the wildcard
+     * address is added, which matches any local socket on the application's port.
      */
     private PortWatch.Place placesOf(Application application) {
         List<InetSocketAddress> all = new ArrayList<>(addresses.of(application));

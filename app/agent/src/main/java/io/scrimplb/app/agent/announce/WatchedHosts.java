@@ -60,8 +60,8 @@ final class WatchedHosts implements AutoCloseable {
     }
 
     /**
-     * Resolves a host name. The current address is kept if it is still among the results or if the lookup fails. When a
-     * new address is needed, IPv4 is preferred.
+     * Resolves a host name again. The stored address changes only if a successful lookup no longer lists that address.
+     * IPv4 is preferred for the new address.
      */
     private void lookUp(String host) {
         boolean news;
@@ -85,7 +85,7 @@ final class WatchedHosts implements AutoCloseable {
         }
     }
 
-    /** Returns the IP address of a host, or empty if no lookup of its name has succeeded yet. */
+    /** Returns a host's IP address, or empty if the host has never been resolved. */
     Optional<InetAddress> address(String host) {
         return IpLiteral.parse(host).or(() -> Optional.ofNullable(addresses.get(host)));
     }

@@ -17,8 +17,8 @@ import java.util.TreeSet;
 import java.util.function.Supplier;
 
 /**
- * {@code /api/v1/drain} and {@code /api/v1/undrain}: take a backend's applications out of service, return them to
- * service and report drain progress. Thread-safe.
+ * Implements {@code /api/v1/drain} and {@code /api/v1/undrain}. These resources start, monitor and cancel the draining
+ * of a backend's applications. Thread-safe.
  */
 public final class DrainResources {
     public static final String DRAIN = "/api/v1/drain";
@@ -45,10 +45,10 @@ public final class DrainResources {
     }
 
     /**
-     * Creates the drain and undrain resources.
+     * Creates the API resources for starting and cancelling a drain.
      *
-     * @param control supplies the object that drains this machine's applications, or empty on a load balancer that
-     *     hosts none. The API then responds with 404 and explains how to drain a backend
+     * @param control supplies the drain controller, or empty if this load balancer has no local applications. In the
+     *     latter case, the resources respond with 404
      */
     public static List<Resource> of(Supplier<Optional<DrainControl>> control) {
         DrainResources resources = new DrainResources(control);

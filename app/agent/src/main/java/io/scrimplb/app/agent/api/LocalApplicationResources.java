@@ -24,10 +24,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * {@code /api/v1/local-applications}: adds, changes and removes applications on this machine. Thread-safe.
+ * Implements {@code /api/v1/local-applications}, which manages the applications on this machine. Thread-safe.
  *
- * <p>A change can expose any local port to the internet. The caller must therefore have rights over this particular
- * process; a cluster-wide API token is not enough.
+ * <p>Adding or changing an application can expose any local port to the internet. For that reason, a cluster-wide API
+ * token is not enough. The caller must be authorized to administer this process.
  */
 public final class LocalApplicationResources {
     public static final String PATH = "/api/v1/local-applications";
@@ -42,10 +42,10 @@ public final class LocalApplicationResources {
                     + " admin-token");
 
     /**
-     * An application in the list.
+     * The summary of one application in a list response.
      *
-     * @param application its target and its routes, in the form of {@code --app}
-     * @param editable whether it is defined in an application file, which this resource can change
+     * @param application the target and routes, in the syntax of the {@code --app} flag
+     * @param editable whether the application is defined in an application file, and so can be changed through this API
      */
     public record Listed(
             String name,
@@ -95,8 +95,10 @@ public final class LocalApplicationResources {
     /**
      * The response to a removal request.
      *
-     * @param letIn true if no definition was deleted, and the request only admitted endpoints that the load balancers
-     *     had excluded for having different filters
+     * <p>Load balancers block an endpoint if its filters differ from the application's filters. A removal request can
+     * also be used to lift that block.
+     *
+     * @param letIn true if the request lifted such a block and deleted nothing
      */
     public record Removed(
             String message, boolean letIn, @JsonUnwrapped Confirmation.Report effects, List<String> notes) {}

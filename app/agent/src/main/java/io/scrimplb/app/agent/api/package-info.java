@@ -1,4 +1,4 @@
-/** The resources of the admin API that add, deploy and drain the applications of this machine. */
+/** Admin API resources for adding, deploying and draining this machine's applications. */
 @NullMarked
 package io.scrimplb.app.agent.api;
 

@@ -7,7 +7,7 @@ import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.ProblemCode;
 import io.scrimplb.app.model.problem.Subject;
 
-/** The problems of the applications that are defined on this machine, and of their containers. */
+/** Problem codes for this machine's applications and containers. */
 public enum AgentProblem implements ProblemCode {
     APPLICATION_FILE_INVALID(error(
             Subject.APPLICATION_FILE,

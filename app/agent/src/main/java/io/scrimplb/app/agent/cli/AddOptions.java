@@ -162,8 +162,8 @@ final class AddOptions {
     }
 
     /**
-     * Returns the entry of {@code filters} that an option should update, inserting an empty one if necessary. An
-     * existing entry is reused if it is of the given kind, satisfies {@code matches} and has no {@code when} condition.
+     * Returns the first filter of the given kind that satisfies {@code matches}. Filters with a {@code when} condition
+     * are skipped. If none is found, inserts and returns an empty filter.
      */
     private static ObjectNode filter(ArrayNode filters, String kind, Predicate<JsonNode> matches) {
         return filters.valueStream()

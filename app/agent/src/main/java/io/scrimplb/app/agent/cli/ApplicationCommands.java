@@ -39,7 +39,10 @@ import picocli.CommandLine.Model.PositionalParamSpec;
  * by the processes on this machine.
  */
 public record ApplicationCommands(CommandContext context) {
-    /** Response timeout, long enough for the process to query a load balancer twice and write a file. */
+    /**
+     * How long the CLI waits for the server process. Handling a command can take two queries to a load balancer, plus a
+     * file write.
+     */
     private static final Duration ANSWER = Duration.ofSeconds(40);
 
     private static final int NOT_FOUND = 404;
@@ -151,7 +154,7 @@ public record ApplicationCommands(CommandContext context) {
         }
     }
 
-    /** Returns the file of an application; empty if the process has no application of that name. */
+    /** Fetches an application's definition file from the running process. Returns empty for an unknown application. */
     private static Optional<Definition> definition(AdminClient process, String name, String refused)
             throws IOException {
         AdminClient.Reply reply = send(process, "GET", path(name), "");
@@ -188,8 +191,8 @@ public record ApplicationCommands(CommandContext context) {
     private record Change(String method, String path, String body, String refused) {}
 
     /**
-     * Sends a change to the process. Unless {@code confirmed} is true, a dry run comes first. If it shows that an
-     * application would lose a domain, a path or access protection, the user is asked whether to go on.
+     * Sends a change to the running process. Unless {@code confirmed} is true, performs a dry run first. If the dry run
+     * shows that an application would lose a route or its protection, asks the user for confirmation.
      */
     private AdminClient.Reply change(AdminClient process, Change change, boolean confirmed) throws IOException {
         if (confirmed) {

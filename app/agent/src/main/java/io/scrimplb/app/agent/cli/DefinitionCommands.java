@@ -105,8 +105,8 @@ public record DefinitionCommands(CommandContext context) {
     }
 
     /**
-     * Returns all known applications by name. Merges the load balancer's cluster-wide list with the lists of locally
-     * defined applications from the processes on this machine.
+     * Returns all known applications by name. This combines the cluster's applications with the definitions on this
+     * machine.
      */
     private static SortedMap<String, Definition> definitions(ProcessSearch search) {
         SortedMap<String, Definition> all = new TreeMap<>();

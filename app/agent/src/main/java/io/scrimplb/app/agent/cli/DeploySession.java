@@ -25,8 +25,8 @@ final class DeploySession {
     private static final long POLL_MILLIS = 40;
 
     /**
-     * How long the server may fail to respond before the CLI gives up. Waiting longer is pointless, because by then the
-     * server has abandoned the deploy for lack of polls.
+     * How long the CLI keeps polling an unresponsive server. Waiting longer is pointless, because the server abandons a
+     * deploy when polls stop arriving.
      */
     private static final Duration SILENCE = Duration.ofSeconds(15);
 
@@ -119,8 +119,8 @@ final class DeploySession {
         if (running.exitValue() != ExitCode.OK) {
             context.err().println("scrimp: " + command.get(0) + " exited with " + running.exitValue());
         } else if (is(DeployStatus.State.WORKING)) {
-            // The server stopped waiting for the restart command, because this CLI did not poll for too long (after
-            // Ctrl-Z, for example). Wait to see how the deploy ends.
+            // This CLI missed too many polls, for example after Ctrl-Z, so the server went on without waiting for the
+            // restart command. Wait for the deploy's result.
             awaitChange("alive");
         }
         return running.exitValue();
@@ -179,7 +179,7 @@ final class DeploySession {
      */
     private void show(boolean withDetail) {
         List<String> lines = status.lines();
-        // Skip the last line of a failed deploy, because it is the error message and is printed to standard error.
+        // If the deploy failed, the last line is the error message. Skip it here; it goes to standard error instead.
         for (int end = lines.size() - (is(DeployStatus.State.FAILED) ? 1 : 0); shownLines < end; shownLines++) {
             showDetail("");
             context.out().println(lines.get(shownLines));

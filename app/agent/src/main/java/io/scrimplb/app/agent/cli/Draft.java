@@ -8,8 +8,8 @@ import java.nio.file.Path;
 /** A private temporary copy of a file for the user to edit. */
 final class Draft {
     /**
-     * Shell command that selects and starts an editor, following the conventions of Git and {@code sudoedit}. On
-     * Debian, {@code editor} is the default chosen by the administrator.
+     * The shell command that starts the user's preferred editor. It tries {@code $VISUAL}, {@code $EDITOR}, Debian's
+     * {@code editor} command, nano and finally vi.
      */
     private static final String START_EDITOR =
             "eval \"${VISUAL:-${EDITOR:-$(command -v editor || command -v nano || echo vi)}}\" '\"$1\"'";

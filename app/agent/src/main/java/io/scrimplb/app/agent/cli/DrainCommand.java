@@ -137,9 +137,8 @@ public record DrainCommand(CommandContext context) {
     }
 
     /**
-     * Returns the process on this machine whose applications should be drained, preferring a backend to a load
-     * balancer. Returns empty if the named application is not hosted here, but a local load balancer can drain it
-     * remotely.
+     * Finds the local process that hosts the applications to drain, trying the backend first. Returns empty if the
+     * application runs on another machine. In that case, the caller must drain it through the load balancer.
      */
     private static Optional<AdminClient> localProcess(LoadedConfig loaded, Optional<String> name) {
         ProcessSearch backends = ProcessSearch.of(loaded, Role.BACKEND);
@@ -158,8 +157,8 @@ public record DrainCommand(CommandContext context) {
                         .isPresent()) {
             return Optional.empty();
         }
-        // No process has the application. Send the request to the backend anyway, because its error response shows the
-        // user which applications exist.
+        // The application was not found. Ask the backend anyway, because the backend's error message lists the valid
+        // names.
         return Optional.of(backend.orElseThrow(() -> noBackend(backends.places())));
     }
 
@@ -196,8 +195,11 @@ public record DrainCommand(CommandContext context) {
     }
 
     /**
-     * Polls the backend until the load balancers report no requests in flight, and fails after {@code limit}. Returns
-     * the number of WebSockets and other streams still open, which are waited for only if {@code withStreams} is true.
+     * Polls the backend until the load balancers report no requests in flight.
+     *
+     * @param limit how long to wait before failing
+     * @param withStreams whether to also wait for long-lived streams, such as WebSockets
+     * @return the number of long-lived streams that are still open
      */
     private static int awaitDrained(
             AdminClient backend, Progress first, Optional<String> name, Duration limit, boolean withStreams)
@@ -234,8 +236,9 @@ public record DrainCommand(CommandContext context) {
     }
 
     /**
-     * Returns an error message explaining that the drain cannot be confirmed because the given load balancers are
-     * unreachable, and how to proceed.
+     * Returns the error message for a drain that cannot be confirmed.
+     *
+     * @param names the load balancers that are unreachable
      */
     static String unreachable(List<String> names) {
         return "cannot confirm the drain, because requests may still come from outside the cluster: "

@@ -13,7 +13,10 @@ import java.util.Optional;
 import java.util.function.Supplier;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** {@code scrimp maintenance}. The state is kept in the shared configuration, so it works wherever the application is defined. */
+/**
+ * Implements {@code scrimp maintenance}. The command changes the shared configuration, so it works for applications on
+ * any machine.
+ */
 public record MaintenanceCommand(CommandContext context) {
     public CommandSpec spec() {
         CommandSpec spec = CommandSpecs.create(

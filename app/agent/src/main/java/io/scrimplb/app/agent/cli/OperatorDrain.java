@@ -47,7 +47,7 @@ final class OperatorDrain {
     /**
      * An endpoint as reported by the admin API.
      *
-     * @param loadBalancers the load balancers that see the endpoint in {@code state}; absent if all of them do
+     * @param loadBalancers the load balancers that report this state; present only if other load balancers disagree
      */
     private record Endpoint(
             String address,
@@ -67,10 +67,7 @@ final class OperatorDrain {
     private final PrintWriter out;
     /** Name of the machine, which stays the same when the backend restarts. */
     private final String host;
-    /**
-     * The name under which the drain is saved in the shared configuration. This is the machine's name, unless the user
-     * chose one of several backends on that machine.
-     */
+    /** The name of the machine or individual backend to drain, as written to the shared configuration. */
     private final String target;
 
     private final Set<String> handles = new TreeSet<>();
@@ -152,8 +149,7 @@ final class OperatorDrain {
 
     private JsonNode applyToAll(boolean undo) {
         if (undo) {
-            // Undo narrower drains too: the user may have drained single applications or backend processes of this
-            // machine.
+            // Also undo any drains of individual applications or backend processes on the target machine.
             for (Application each : applications().applications()) {
                 String name = each.name();
                 if (isDrained(each)) {
@@ -196,7 +192,10 @@ final class OperatorDrain {
         return loadBalancer.patch(CONFIG + "applications/" + ProcessApi.encoded(name) + query, patch);
     }
 
-    /** Returns a merge patch that sets the draining state, or removes it with a null value (RFC 7396). */
+    /**
+     * Returns a JSON merge patch (RFC 7396) that sets the state to "draining". If {@code undo} is true, the patch
+     * clears the state instead.
+     */
     private static ObjectNode state(boolean undo) {
         ObjectNode state = JsonNodeFactory.instance.objectNode();
         return undo ? state.putNull("state") : state.put("state", "draining");
@@ -230,9 +229,8 @@ final class OperatorDrain {
             int inFlight = endpoints.stream().mapToInt(Endpoint::inFlight).sum() - streams;
             boolean known = answer.unanswered().isEmpty();
             boolean applied = endpoints.stream().allMatch(Endpoint::isOutOfServiceEverywhere);
-            // Ask which load balancers are unreachable only after reading the request counts. In the opposite order,
-            // one that drops out between the two calls would be missed by both, and the drain could wrongly look
-            // complete.
+            // Check for unreachable load balancers last. If we checked first, a load balancer could drop out just
+            // before the requests were counted, and its requests would be missed.
             List<String> unreachable = ProcessApi.bind(
                             loadBalancer.get("/api/v1/config?kind=defaults").path("load-balancers"),
                             ConfigResources.LoadBalancers.class)

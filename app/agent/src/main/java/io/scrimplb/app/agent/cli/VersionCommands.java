@@ -85,8 +85,9 @@ public record VersionCommands(CommandContext context) {
     }
 
     /**
-     * Sends the promotion or rollback to the local process that deployed the application, because that process knows
-     * the previous target. Returns empty if there is no such process.
+     * Promotes or rolls back a deploy that was started on this machine. The request goes to the process that ran the
+     * deploy, because no other process knows the application's previous target. Returns empty if no local process ran
+     * the deploy.
      */
     private static Optional<JsonNode> endDeploy(LoadedConfig loaded, String target) {
         for (AdminClient process : ProcessSearch.of(loaded).all()) {
@@ -124,8 +125,8 @@ public record VersionCommands(CommandContext context) {
         if (!canary.isEmpty()) {
             meant = canary;
         } else if (action == RolloutAction.ROLL_BACK) {
-            // By default, roll back the newest serving version. Use no default if another version is waiting to be
-            // promoted, because the rollback could activate that version by accident.
+            // Default to the newest version in service. There is no default while another version awaits promotion,
+            // because a rollback could activate that version by accident.
             meant = waiting.isEmpty() ? newest : List.of();
         } else {
             meant = waiting.isEmpty() && serving.size() > 1 ? newest : waiting;

@@ -10,8 +10,8 @@ import java.util.Set;
  * Settings for watching Docker or Podman.
  *
  * @param socket the engine's Unix socket or unresolved host address; empty to search for the socket
- * @param labels the label formats of other programs to read as well
- * @param trustImages whether the labels and variables that a container inherits from its image count as its own
+ * @param labels additional label formats to read, such as Traefik's
+ * @param trustImages whether to use labels and variables that a container inherits from its image
  */
 public record DockerConfig(boolean enabled, Optional<SocketAddress> socket, Set<Labels> labels, boolean trustImages) {
     /** The programs whose labels can be read. */
@@ -21,7 +21,7 @@ public record DockerConfig(boolean enabled, Optional<SocketAddress> socket, Set<
         VIRTUAL_HOST
     }
 
-    /** The configuration key, which is also used as the subject of container problems. */
+    /** The name of this configuration section. Problems with containers are also reported under this name. */
     public static final String NAME = "docker";
 
     public DockerConfig {

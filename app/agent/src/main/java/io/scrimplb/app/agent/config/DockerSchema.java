@@ -26,8 +26,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Defines the keys of {@code load-balancer-config.docker} and {@code backend-config.docker}. A load balancer reads only
- * the first section, and a backend only the second.
+ * Defines the Docker settings. Load balancers read them from {@code load-balancer-config.docker}, and backends read
+ * them from {@code backend-config.docker}.
  */
 public final class DockerSchema implements ConfigSection {
     private static final String TCP = "tcp://";
@@ -84,8 +84,8 @@ public final class DockerSchema implements ConfigSection {
     }
 
     /**
-     * Converts {@code --docker} and {@code --no-docker} to settings. A plain {@code --docker} keeps the {@code labels}
-     * setting of the configuration file, whereas naming a format such as {@code traefik} overrides it.
+     * Converts {@code --docker} and {@code --no-docker} to settings. A flag value, as in {@code --docker=traefik}, also
+     * overrides the {@code labels} setting.
      */
     @Override
     public Optional<Mapping> fromFlags(Overrides flags) {

@@ -23,15 +23,13 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The result of parsing the labels of one container.
+ * The result of parsing one container's labels.
  *
- * @param applications the applications that the labels define; empty if there are any problems
- * @param problems the reasons why the container is not served
- * @param closed the names and routes of those applications, as far as they can be parsed. If there are problems, the
- *     load balancers block these routes
+ * @param applications the defined applications; empty if there are any problems
+ * @param problems the reasons why the container cannot be served
+ * @param closed placeholder applications that block the container's routes if there are problems
  * @param service "project/service" for a Compose container, otherwise the container's name
- * @param joins whether to group this container with others by routes instead of by name. Containers that have this flag
- *     and the same routes form one application
+ * @param joins whether to group this container with others by route rather than by name
  */
 record ContainerLabels(
         List<Labelled> applications,
@@ -40,11 +38,11 @@ record ContainerLabels(
         String service,
         boolean joins) {
     /**
-     * An application that the labels define on one port of the container.
+     * An application defined by a container's labels.
      *
-     * @param replaced like {@code config}, but by default lets requests queue for longer. It is used in the gap between
-     *     an old container stopping and its replacement starting
-     * @param settings the settings of {@code config}, parsed with the built-in defaults
+     * @param replaced a variant of the definition with a longer queue timeout, used while the container is being
+     *     replaced
+     * @param settings the parsed settings, with built-in defaults applied
      */
     record Labelled(ApplicationDefinition config, ApplicationDefinition replaced, ApplicationSettings settings) {
         Labelled(ApplicationDefinition config, ApplicationDefinition replaced) {
@@ -74,8 +72,8 @@ record ContainerLabels(
     private static final Set<String> ROUTES = Set.of("domains", "domain", "paths", "listen-port");
 
     /**
-     * Default request queue settings while a container is being replaced. Requests must be able to wait a long time,
-     * because the container engine takes up to 10 s to stop the old container before it starts the new container.
+     * The default request queue settings during a container replacement. They are generous because stopping the old
+     * container alone can take 10 seconds.
      */
     private static final Map<String, String> PATIENT = Map.of("queue-size", "1000", "queue-timeout", "30s");
 
@@ -127,8 +125,8 @@ record ContainerLabels(
             }
             closed.add(UnreadableDefinitions.inLabels(labels, fitting(labels.getOrDefault(NAME, ""), MAX_NAME_CHARS)));
         });
-        // Containers without a scrimp.name label are grouped into applications by their routes. Compose containers are
-        // grouped by service instead, unless they use VIRTUAL_HOST and so expect the behavior of nginx-proxy.
+        // Without a scrimp.name label, containers that have the same routes form one application. Compose containers
+        // are grouped by service instead, unless they use nginx-proxy's VIRTUAL_HOST.
         boolean joins = !own.containsKey(NAME)
                 && ((translated && virtualHost) || !container.labels().containsKey(COMPOSE + "service"));
         return new ContainerLabels(
@@ -152,8 +150,8 @@ record ContainerLabels(
     }
 
     /**
-     * Returns "project/service" for a Compose container, and the container name for any other. This tells unrelated
-     * containers apart when they happen to have the same application name.
+     * Returns "project/service" for a Compose container, or else the container's name. Used to distinguish unrelated
+     * containers that declare the same application name.
      */
     private static String service(Container container) {
         return container.labels().containsKey(COMPOSE + "service")
@@ -179,8 +177,8 @@ record ContainerLabels(
         if (!has(labels, PORT)) {
             labels.put("port", exposed.stream().findFirst().orElse(1).toString());
         }
-        // By default, turn off always-reuse, which sends any request over a pooled connection. Containers stop without
-        // warning, so such a connection may close just as the request is sent.
+        // Turn off "always-reuse" by default. Containers stop without warning, so a pooled connection may close under a
+        // request that cannot be retried.
         if (labels.getOrDefault("protocol", "http").equalsIgnoreCase("http")) {
             labels.putIfAbsent("always-reuse", "false");
         }

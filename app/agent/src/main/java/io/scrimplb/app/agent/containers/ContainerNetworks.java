@@ -19,13 +19,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Determines the addresses at which this process can reach a container's port.
+ * Finds the addresses at which this process can reach a container's port.
  *
- * @param interfaces the local addresses of this process, each mapped to its network
- * @param isolated true if container addresses cannot be reached from the host, as with a rootless engine or Docker
- *     Desktop. On the host, the same addresses may belong to an unrelated network
- * @param tunnels whether load balancers can connect through a tunnel to this process. If not, those on other machines
- *     can reach only published ports
+ * @param interfaces maps each local address to its network
+ * @param isolated true if the host cannot reach container addresses, as with rootless Docker or Docker Desktop
+ * @param tunnels whether this process offers a tunnel. Without a tunnel, remote load balancers can reach only published
+ *     ports
  */
 record ContainerNetworks(Map<InetAddress, AddressRange> interfaces, boolean isolated, boolean tunnels) {
     private static final InetAddress LOOPBACK = IpLiteral.parse("127.0.0.1").orElseThrow();
@@ -33,13 +32,11 @@ record ContainerNetworks(Map<InetAddress, AddressRange> interfaces, boolean isol
     private static final String SHARED = "container:";
 
     /**
-     * An address at which a container's port may be reachable.
+     * A candidate address for reaching a container's port.
      *
-     * @param plain true to announce only the port number, so that load balancers use the backend's own address
-     * @param network the container network in which the address is valid, or null if it is not tied to one; see {@code
-     *     NamedEndpoint}
-     * @param forwarded whether this is a host port that the engine forwards to the container, as with {@code docker run
-     *     -p}
+     * @param plain true to announce only the port. Load balancers then connect to the backend's IP address
+     * @param network the container network that the address belongs to, or null
+     * @param forwarded whether this is a published port, as created by {@code docker run -p}
      */
     record Way(
             InetSocketAddress address,
@@ -109,8 +106,8 @@ record ContainerNetworks(Map<InetAddress, AddressRange> interfaces, boolean isol
                 ways.add(new Way(new InetSocketAddress(loopback, bound.getPort()), !tunnels, null, true));
             }
         }
-        // Without a tunnel, a load balancer on another machine cannot reach loopback or container-network addresses.
-        // Leave those out, unless nothing else remains.
+        // Without a tunnel, prefer addresses that other machines can reach. Use loopback and container-network
+        // addresses only as a last resort.
         List<Way> everywhere = ways.stream()
                 .filter(way -> way.plain()
                         || (way.network() == null && !way.address().getAddress().isLoopbackAddress()))
@@ -132,7 +129,9 @@ record ContainerNetworks(Map<InetAddress, AddressRange> interfaces, boolean isol
                 .networking();
     }
 
-    /** If this process runs in a container, returns one of that container's networks. Returns empty on the host. */
+    /**
+     * Returns a network of the container in which this process runs, or empty if this process is not in a container.
+     */
     private Optional<Container.Network> ownNetwork(Collection<Container> all) {
         return all.stream()
                 .flatMap(container -> container.networking().networks().stream())
@@ -141,8 +140,8 @@ record ContainerNetworks(Map<InetAddress, AddressRange> interfaces, boolean isol
     }
 
     /**
-     * Returns {@code address} as a candidate if it is on a directly attached network. Otherwise returns empty, because
-     * a connection would be routed to an unrelated machine instead of the container.
+     * Returns a direct route to a container address. Returns empty unless this process is attached to the container's
+     * network. Outside that network, the same address could belong to an unrelated machine.
      */
     private Optional<Way> onLink(InetAddress address, int port) {
         return interfaces.values().stream()

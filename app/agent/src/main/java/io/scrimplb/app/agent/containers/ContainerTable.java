@@ -31,23 +31,16 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the containers of Docker or Podman and derives applications from them. Performs no I/O and reads no clock. Not
+ * Tracks Docker or Podman containers and derives applications from them. Performs no I/O and reads no clock. Not
  * thread-safe.
  *
- * <p>A container is <em>ready</em> if it is running and healthy, has accepted a connection (not required for UDP) and
- * has not been told to stop. Ready containers become endpoints. An application without any keeps its routes and
+ * <p>Only <em>ready</em> containers become endpoints. A container is ready if it is running, healthy and not stopping.
+ * A TCP container must also have accepted a connection. An application without ready containers keeps its routes and
  * filters.
  *
- * <p>A container's <em>service</em> is its Compose service, or else its own name. The service of an application's first
- * container is the application's <em>owner</em>. A container of another service may:
- *
- * <ul>
- * <li>serve alongside the owner, if it has the same filters and routes;
- * <li>take over while the owner has no ready container.
- * </ul>
- *
- * <p>A takeover may remove the application's access protection only if the container was created after the owner was
- * last ready.
+ * <p>The first Compose service or standalone container to define an application is its <em>owner</em>. Other containers
+ * may share the traffic if they have the same filters and routes. They may also stand in while the owner is not ready;
+ * see {@code mayBeReplacedBy} for the security rules.
  */
 final class ContainerTable {
     /**
@@ -56,7 +49,10 @@ final class ContainerTable {
      */
     static final Duration REPLACEMENT = Duration.ofSeconds(30);
 
-    /** A container that is still running this long after a stop signal is assumed to have ignored the signal. */
+    /**
+     * How long to wait for a container to exit after a stop signal. After that, the container is assumed to have
+     * ignored the signal.
+     */
     static final Duration SIGNAL_IGNORED = Duration.ofMinutes(2);
 
     /** How long a container may fail to accept connections before a problem is reported. */
@@ -66,16 +62,16 @@ final class ContainerTable {
     static final Duration SLOW = Duration.ofSeconds(60);
 
     /**
-     * A port of a container. It includes the container's start time, so the same port after a restart is a different
-     * value.
+     * Identifies a port during one run of a container. After a restart, the container has a new start time, so the old
+     * and new {@code Port} are not equal.
      */
     record Port(Container container, int number, boolean udp) {}
 
     /**
      * The applications and problems to announce.
      *
-     * @param containers the IDs of each application's containers, running or not. They are used to stop and start an
-     *     idle application, so if only some have {@code sleep-after}, only those are listed
+     * @param containers the IDs of the containers to stop when an application goes to sleep, by application. If only
+     *     some containers have the {@code sleep-after} label, only those are listed
      */
     record Result(
             List<ApplicationDefinition> applications, List<Problem> problems, Map<String, List<String>> containers) {
@@ -143,26 +139,23 @@ final class ContainerTable {
         private boolean joins;
 
         /**
-         * The Compose service or standalone container that this application name belongs to, normally the first one to
-         * use it. Null until a container with valid labels does so.
+         * The Compose service or standalone container that owns this application. The first to use the application's
+         * name normally becomes the owner. Null until a validly labelled container appears.
          */
         private @Nullable String owner;
 
         /** When a container of {@code owner} was last seen, whether running or stopped. */
         private Instant ownerSeen = Instant.EPOCH;
 
-        /** When the container whose labels are stored in {@link #latest} was created. */
+        /** Creation time of the container that supplied the {@code latest} labels. */
         private Instant ownerCreated = Instant.EPOCH;
 
-        /**
-         * When a container of {@code owner} was last ready for requests. If none has been, when the application was
-         * first seen.
-         */
+        /** When the application's owner last had a ready container. Initially, when the application was discovered. */
         private Instant ownerReady;
 
         /**
-         * The container that most recently served this application as a substitute for the containers of {@code owner},
-         * or null if none has.
+         * The container that most recently served this application in place of its owner, or null if there has been
+         * none.
          */
         private @Nullable Candidate standIn;
 
@@ -180,15 +173,14 @@ final class ContainerTable {
         }
 
         /**
-         * Returns whether the container {@code other} may take this application over from its owner, the Compose
-         * service or container that has it now. A forgotten old container must not be able to remove a password or
-         * other access filter, so one of these must hold:
+         * Returns whether another container may take over this application. This keeps a forgotten old container from
+         * exposing a protected application. Any one of these conditions is enough:
          *
          * <ul>
-         * <li>The owner has no access filters.
-         * <li>{@code other} was created after the owner was last ready, so it is a deliberate replacement.
-         * <li>{@code other} has all of the owner's routes and the same filters.
-         * <li>{@code other} has all of those routes, has access filters of its own, and is the newer container.
+         * <li>The current container has no access filters.
+         * <li>The candidate was created after the current container stopped being ready.
+         * <li>The candidate covers all current routes and has the same filters.
+         * <li>The candidate covers all current routes, is newer, and has at least one access filter.
          * </ul>
          */
         boolean mayBeReplacedBy(Candidate other) {
@@ -205,11 +197,10 @@ final class ContainerTable {
         }
 
         /**
-         * Returns the service name of the substitute container, {@code standIn}, if it must keep serving even after the
-         * original container recovers.
+         * Checks whether the stand-in container has newer access filters than the original container. If so, the
+         * stand-in must keep serving, because load balancers now reject the original as outdated.
          *
-         * <p>This is so if the substitute is newer and has different access filters. Once load balancers have seen such
-         * a container, they send no requests to older ones.
+         * @return the stand-in's service name if its filters are newer, or empty otherwise
          */
         Optional<String> newerProtection() {
             return Optional.ofNullable(standIn)
@@ -224,8 +215,8 @@ final class ContainerTable {
         }
 
         /**
-         * Returns whether any container of {@code owner} still exists, even one that is stopped or has an invalid
-         * label.
+         * Returns whether the service that owns this application still has a container. Stopped and mislabelled
+         * containers count.
          */
         boolean hasContainerOfOwner() {
             return Stream.concat(entries.stream(), candidates.stream().map(Candidate::entry))
@@ -431,8 +422,8 @@ final class ContainerTable {
     }
 
     /**
-     * Decides which of the containers labelled for an application may serve it, and creates an endpoint for each
-     * accepted container that is ready.
+     * Decides which candidate containers may serve an application. Each accepted container gets an endpoint once it is
+     * ready.
      */
     private static void admit(String name, Known known, Instant now, List<Problem> problems) {
         if (known.candidates.isEmpty()) {
@@ -485,9 +476,8 @@ final class ContainerTable {
     }
 
     /**
-     * Guesses whether a substitute container was serving the application before this process started. A container is a
-     * likely substitute if it is ready, does not belong to {@code known.owner}, and has been running for longer than
-     * the owner's container. Returns the newest such container.
+     * Guesses which container was standing in for the application's owner before this process started. Among the other
+     * ready containers, it picks the newest that was already running when the owner started.
      */
     private static Optional<Candidate> earlierStandIn(Known known) {
         return newestOf(known.owner, known)
@@ -502,12 +492,13 @@ final class ContainerTable {
     }
 
     /**
-     * Returns the Compose service or standalone container that should get the application's requests. This is normally
-     * {@code known.owner}.
+     * Returns the Compose service or standalone container that should get the application's requests.
      *
-     * <p>While the owner has no ready container, another service that has all its routes may substitute for it, unless
-     * the application is configured to stop when idle. The substitute gives way when the owner recovers, unless it has
-     * {@linkplain Known#newerProtection newer access filters}.
+     * <p>This is normally the application's owner. If the owner is not ready, another service with the same routes may
+     * stand in, except for applications that sleep when idle.
+     *
+     * <p>The owner takes over again when it recovers, unless the stand-in has {@linkplain Known#newerProtection newer
+     * access filters}.
      */
     private static @Nullable String servingService(Known known) {
         ApplicationDefinition wanted = known.latest.config();
@@ -533,10 +524,7 @@ final class ContainerTable {
                 && one.paths().containsAll(other.paths());
     }
 
-    /**
-     * Returns the newest ready container of {@code service} in the application {@code known}. If none is ready, returns
-     * the newest one regardless.
-     */
+    /** Returns the newest container of {@code service}, preferring ready containers. */
     private static Optional<Candidate> newestOf(@Nullable String service, Known known) {
         return known.candidates.stream()
                 .filter(candidate -> candidate.service().equals(service))
@@ -551,9 +539,8 @@ final class ContainerTable {
     }
 
     /**
-     * Returns the name of the application that a container belongs to. A container started with {@code docker run} is
-     * matched to an existing application by its routes, because a replacement usually has a new name, such as {@code
-     * blog-2} after {@code blog-1}.
+     * Returns the name of a container's application. Standalone containers are matched to existing applications by
+     * their routes. This lets {@code blog-2} replace {@code blog-1} despite the different name.
      */
     private String nameFor(Entry entry, ApplicationDefinition config) {
         return applications.entrySet().stream()
@@ -566,11 +553,9 @@ final class ContainerTable {
     }
 
     /**
-     * Handles a container with an invalid label. The container still exists, so its application is not treated as
-     * removed.
+     * Handles a container with an invalid label. Its application is blocked rather than removed.
      *
-     * @return a definition with the application's name and the container's routes. The load balancers must block
-     *     requests on these routes
+     * @return a definition with the routes that the load balancers must block
      */
     private ApplicationDefinition close(Entry entry, ApplicationDefinition routes) {
         String name = nameFor(entry, routes);
@@ -582,10 +567,10 @@ final class ContainerTable {
     }
 
     /**
-     * Removes from {@code idle} the routes that running containers of other applications now serve, so that a stopped
-     * application does not block them. Returns empty if no routes remain.
+     * Makes a stopped application give up any routes that another application is now serving.
      *
      * @param idle an application that has no ready container
+     * @return the application with its remaining routes, or empty if none remain
      */
     private Optional<ApplicationDefinition> unclaimed(ApplicationDefinition idle) {
         Application left = idle.application();
@@ -623,8 +608,8 @@ final class ContainerTable {
     }
 
     /**
-     * Creates an endpoint that includes the container's creation time. Load balancers compare these times, so that an
-     * older container cannot override the access protection configured on a newer container.
+     * Creates an endpoint with the container's creation time. Load balancers use this time to keep an old container
+     * from overriding a newer container's access filters.
      */
     private static NamedEndpoint endpoint(String name, Instant created) {
         return NamedEndpoint.of(ContainerLabels.fitting(name, NamedEndpoint.MAX_NAME_CHARS), null)
@@ -632,8 +617,8 @@ final class ContainerTable {
     }
 
     /**
-     * Returns a problem if all of an application's containers have been stopped for too long to be merely restarting.
-     * The problem names the newest container.
+     * Returns a problem if all of an application's containers are stopped. A brief stop is ignored, since it may be a
+     * restart. The problem names the newest container.
      */
     private static Optional<Problem> stopped(String name, Known known, Instant now) {
         Entry newest = null;

@@ -43,16 +43,18 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Watches Docker or Podman, and reports the applications that its containers define.
+ * Watches Docker or Podman, and reports the applications defined by containers.
  *
- * <p>When the engine sends an event about a container, this class fetches that container's current state. A container
- * that is stopping is taken out of service without waiting for the response. While the engine is unreachable, the last
- * known state is kept.
+ * <p>Each container event triggers a query for the container's current state. A stop event also takes the container out
+ * of service immediately. While Docker or Podman is unreachable, the last known state is kept.
  *
- * <p>Thread-safe. The state is confined to a worker thread, which never blocks on the engine.
+ * <p>Thread-safe. All state belongs to one worker thread, which makes only non-blocking requests.
  */
 public final class ContainerWatcher implements AutoCloseable {
-    /** Interval for polling the container list of Podman, which sends no event when a container is told to stop. */
+    /**
+     * How often to poll Podman for its containers. Polling is needed because Podman sends no event when a container
+     * begins to stop.
+     */
     private static final Duration TICK = Duration.ofSeconds(1);
 
     /** Number of ticks between polls of Docker's container list, in case an event was lost. */
@@ -123,8 +125,8 @@ public final class ContainerWatcher implements AutoCloseable {
     private boolean listed;
 
     /**
-     * Whether all containers found at startup have been inspected. No applications are published before then, so that a
-     * name conflict between two containers is not decided by which inspection finishes first.
+     * Whether the initial inspection of all containers has finished. Nothing is published until then. Otherwise, timing
+     * would decide which container wins a name conflict.
      */
     private boolean surveyed;
 
@@ -166,8 +168,8 @@ public final class ContainerWatcher implements AutoCloseable {
     }
 
     /**
-     * Returns the alphabetically first of the applications that run in the containers of {@code application}.
-     * Applications that share a container can only be stopped and started together, and this name identifies the group.
+     * Returns the name of the application's group. Applications that share a container form a group, because they can
+     * only start and stop together. The group takes the application name that sorts first.
      */
     public String firstApplicationWithContainersOf(String application) {
         List<String> own = containersOf(application);
@@ -452,8 +454,8 @@ public final class ContainerWatcher implements AutoCloseable {
     }
 
     /**
-     * Picks the first address in {@code ways} whose UDP port is not known to be closed, according to the kernel's
-     * socket table. A published port is assumed to be open, because the engine can forward it without a socket.
+     * Returns the first UDP address that the kernel's socket table does not show as closed. Published ports always
+     * qualify, because Docker and Podman can forward them without a socket.
      */
     private static CompletableFuture<Optional<Way>> firstNotClosed(List<Way> ways) {
         return CompletableFuture.completedFuture(ways.stream()
@@ -464,10 +466,10 @@ public final class ContainerWatcher implements AutoCloseable {
     /**
      * Probes the addresses in order and returns the first that accepts a connection.
      *
-     * <p>If the container's own address refuses the connection, the network path works and the container just is not
-     * listening yet. Its published ports are then not tried.
+     * <p>If a direct connection to the container is refused, the application is not listening yet. The published ports
+     * are then not tried.
      *
-     * @param reachable whether an earlier address refused the connection in this way
+     * @param reachable whether a direct connection has already been refused
      */
     private CompletableFuture<Optional<Way>> firstOpen(List<Way> ways, boolean reachable) {
         if (ways.isEmpty() || (reachable && ways.get(0).forwarded())) {

@@ -14,14 +14,15 @@ import java.util.function.Predicate;
 import java.util.regex.Pattern;
 
 /**
- * Reads a container's labels and environment variables, ignoring any inherited from its image. Anybody can publish an
- * image, so an image must not be able to choose the names and domains under which it is served. A label counts as
- * inherited if the image has the same label with the same value.
+ * Reads a container's labels and environment variables, ignoring any that come from the image. Otherwise, whoever
+ * published the image could claim application names and domains.
+ *
+ * <p>A label is assumed to come from the image if both its name and its value match.
  */
 final class InheritedLabels {
     /**
-     * Matches the settings that are safe to inherit from an image: port, protocol, health check and opting out of being
-     * served.
+     * Matches the settings that are safe to inherit from an image: port, protocol, health check and {@code
+     * enable=false}.
      */
     private static final Predicate<String> HARMLESS = Pattern.compile(
                     "scrimp\\.(port|application-port|health|health\\..*)=.*|(scrimp|traefik)\\.enable=false"
@@ -30,8 +31,8 @@ final class InheritedLabels {
             .asMatchPredicate();
 
     /**
-     * Selects the image labels to parse when checking whether an image asks for access filters. It leaves out labels
-     * that would hide such filters. For example, {@code scrimp.enable=false} makes the parser ignore all other labels.
+     * Matches the labels to parse when checking whether an image defines access filters. Labels that would interfere
+     * with the check are left out. For example, {@code scrimp.enable=false} makes the parser ignore all other labels.
      */
     private static final Predicate<String> MAY_PROTECT = Pattern.compile(
                     "^(scrimp\\.(domains?|enable)\\b|com\\.docker\\.)")
@@ -44,9 +45,9 @@ final class InheritedLabels {
         String name = QuotedText.printable(container.name());
         ContainerLabels all = ContainerLabels.read(container, kinds);
         if (image.failure().isPresent() && !all.isEmpty()) {
-            // The image could not be inspected, so any label might come from it and none can be trusted. Do not serve
-            // the container. If its labels may ask for access filters, also block its routes, so that its requests do
-            // not reach an unprotected application.
+            // We could not inspect the image, so we cannot tell the container's own labels from the image's untrusted
+            // labels. Refuse the container. If it might have access restrictions, also block its routes, so that
+            // requests cannot fall through to an unprotected application.
             boolean closes = !all.problems().isEmpty() || !protection(all).isEmpty();
             return (closes ? all : ContainerLabels.NONE)
                     .refused(AgentProblem.IMAGE_NOT_INSPECTED.of(
@@ -60,8 +61,8 @@ final class InheritedLabels {
                 ? ContainerLabels.NONE
                 : ContainerLabels.read(keeping(container, image, HARMLESS), kinds);
         if (read.applications().isEmpty()) {
-            // The container's own labels define no application. If ignoring the image's labels is the cause, say so. A
-            // "missing label" error alone would confuse a user who can see that label on the container.
+            // Without the image's labels, the container defines no application. If the image's labels would have
+            // helped, explain that we ignore them. A "missing label" error would confuse a user who can see the label.
             return all.isEmpty() || (!read.isEmpty() && read.problems().equals(all.problems()))
                     ? read
                     : read.refused(AgentProblem.IMAGE_LABELS_IGNORED.of(name));
@@ -73,15 +74,14 @@ final class InheritedLabels {
     }
 
     /**
-     * Returns a copy of {@code container} without the labels and variables that it inherited from {@code image}.
+     * Returns a copy of {@code container} without the labels and environment variables inherited from {@code image}.
      *
-     * @param kept selects inherited ones to keep anyway; it is given each as {@code NAME=VALUE}
+     * @param kept tests whether an inherited {@code NAME=VALUE} pair should be kept anyway
      */
     private static Container keeping(Container container, Image image, Predicate<String> kept) {
         Map<String, String> labels = keeping(container.labels(), image.labels(), kept);
-        // Compose puts its project and service labels on the images that it builds, so they can look inherited. Keep
-        // them if Compose really created this container, which is the case if the container has any other Compose label
-        // of its own.
+        // Compose puts its project and service labels on both the image and the container, which makes them look
+        // inherited. Keep these two labels if the container's other labels show that Compose created it.
         boolean madeByCompose = keeping(container.labels(), image.labels(), any -> false).keySet().stream()
                 .anyMatch(
                         label -> label.startsWith(ContainerLabels.COMPOSE) && !ContainerLabels.SERVICE.contains(label));

@@ -32,8 +32,8 @@ final class TraefikLabels {
     private static final Set<String> PLAIN_ENTRY_POINTS = Set.of("web", "http");
 
     /**
-     * Router keys that do not affect access control and can be ignored. The load balancer manages its own certificates
-     * and always prefers the longest path.
+     * Traefik router settings that are safe to ignore, because they do not affect access control. For example, Scrimp
+     * manages certificates itself, and ranks routes by path length instead of by priority.
      */
     private static final Pattern HARMLESS =
             Pattern.compile("tls|tls\\.certresolver|tls\\.domains.*|priority|rulesyntax|observability\\..*");
@@ -48,7 +48,10 @@ final class TraefikLabels {
 
     private final Container container;
 
-    /** The values of the labels {@code traefik.http.KIND.NAME.KEY}, indexed by those three parts in lower case. */
+    /**
+     * The label values. The label {@code traefik.http.KIND.NAME.KEY} is stored under KIND, then NAME, then KEY, all in
+     * lower case.
+     */
     private final Map<String, Map<String, Map<String, String>>> parts = new HashMap<>();
 
     private final List<String> refusals = new ArrayList<>();
@@ -87,8 +90,8 @@ final class TraefikLabels {
         Map<Map<String, String>, String> names = new HashMap<>();
         Set<TraefikRule> served = new HashSet<>();
         List<String> routers = new ArrayList<>(all("routers").keySet());
-        // Process routers with middlewares last. The only supported middleware is a redirect to HTTPS, and such a
-        // router is skipped if another has the same rule.
+        // When two routers have the same rule, the first one wins. Sort routers with middlewares last, because the only
+        // supported middleware is a redirect to HTTPS.
         routers.sort(Comparator.comparing(name -> keys("routers", name).containsKey("middlewares")));
         for (String name : routers) {
             Map<String, String> router = keys("routers", name);
@@ -124,8 +127,8 @@ final class TraefikLabels {
     }
 
     /**
-     * Returns whether a Traefik router does nothing but redirect HTTP to HTTPS. Such a router must not become a route
-     * to the container, because it often matches more requests than the HTTPS router does.
+     * Returns whether a Traefik router only redirects HTTP to HTTPS. Such a router often has a broad rule, so turning
+     * it into a route would send unintended requests to the container.
      */
     private boolean onlyRedirects(Map<String, String> router) {
         return names(router.getOrDefault("middlewares", "")).stream().allMatch(this::redirectsToHttps)
@@ -185,8 +188,8 @@ final class TraefikLabels {
     }
 
     /**
-     * Parses a comma-separated list of names and strips the "&#64;docker" suffix. Other suffixes, such as "&#64;file",
-     * are kept, because those names are defined outside this container's labels.
+     * Parses a comma-separated list of names and strips the suffix {@code @docker}. A suffix such as {@code @file} is
+     * kept, because it refers to a definition outside the container's labels.
      */
     private static List<String> names(String list) {
         return Stream.of(list.toLowerCase(Locale.ROOT).split(",", -1))

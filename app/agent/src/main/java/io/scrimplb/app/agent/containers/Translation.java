@@ -5,12 +5,12 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The result of translating another proxy's labels.
+ * The result of translating another proxy's container labels into Scrimp labels.
  *
- * @param applications the equivalent labels, without the {@code scrimp.} prefix, for each application; keyed by a name
- *     that is unique within the container
- * @param refusals one line for each unsupported label. If there are any, the container is not served, because such a
- *     label may restrict access to it
+ * @param applications the translated labels of each application, without the {@code scrimp.} prefix. The map keys are
+ *     unique within the container
+ * @param refusals one message for each unsupported label. Such a label might be an access restriction, so the container
+ *     is served only if this list is empty
  */
 record Translation(Map<String, Map<String, String>> applications, List<String> refusals) {
     /** The result for a container with no labels to translate. */

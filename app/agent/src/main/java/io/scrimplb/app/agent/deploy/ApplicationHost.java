@@ -12,8 +12,8 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The backend or load balancer that hosts applications, as seen by the code that deploys them and stops idle ones.
- * Implementations must not block.
+ * The operations needed to deploy applications and put them to sleep. They are provided by the backend or load balancer
+ * that hosts the applications. Implementations must not block.
  */
 public interface ApplicationHost {
     /**
@@ -41,8 +41,8 @@ public interface ApplicationHost {
     void hold(Map<String, HoldMode> modes, Set<String> failedToStart);
 
     /**
-     * Returns the load balancers' reports of an application's waiting and in-flight requests. Only reports made since
-     * the last change through {@code hold} are included.
+     * Returns an application's queued and active requests on each load balancer. Reports from before the last change
+     * made by {@code hold} are ignored.
      */
     FleetUsage usage(String application);
 

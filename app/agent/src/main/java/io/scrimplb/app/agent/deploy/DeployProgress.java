@@ -12,11 +12,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tracks the progress that a deploy reports to the CLI, and whether the CLI is still running. Times are {@link
+ * Holds a deploy's progress for the CLI to poll, and detects when the CLI stops polling. Times are {@link
  * System#nanoTime()} values. Not thread-safe.
  */
 final class DeployProgress {
-    /** A deploy is abandoned if the CLI has not polled for this long, for example after {@code kill -9}. */
+    /**
+     * How long a deploy continues without a poll from the CLI. After that, the CLI is assumed dead and the deploy is
+     * abandoned.
+     */
     static final Duration LEASE = Duration.ofSeconds(10);
 
     private static final Logger log = LoggerFactory.getLogger(DeployProgress.class);
@@ -119,8 +122,8 @@ final class DeployProgress {
     }
 
     /**
-     * Passes the final status to callers waiting on {@code result()}, if the deploy has ended. Announce the deploy's
-     * changes first, so that callers do not see the result before it is in effect.
+     * Completes the {@code result()} future if the deploy has ended. Announce the deploy's changes first, or the CLI
+     * could report success too early.
      */
     void publish() {
         if (hasEnded()) {

@@ -13,13 +13,12 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * Remembers where {@code scrimp deploy} has moved an application, for example to port 3001 although its definition says
- * 3000. The record is discarded when the user edits the targets in the definition.
+ * Records the outcome of {@code scrimp deploy}. For example, an application may be defined on port 3000 but deployed on
+ * port 3001. The record is discarded if the user later edits the defined targets.
  *
- * @param definedTargets the targets in the definition, kept to detect such an edit; formatted by {@link
- *     Release#targets}
- * @param definedVersion the version in the definition, or empty if there is none
- * @param previous the preceding release, kept for a rollback
+ * @param definedTargets the defined targets, formatted by {@link Release#targets} and kept to detect edits
+ * @param definedVersion the defined version, or empty if there is none
+ * @param previous the release that a rollback would restore
  */
 record DeployRecord(
         String definedTargets,
@@ -27,10 +26,7 @@ record DeployRecord(
         Release current,
         Optional<Release> previous,
         Optional<Canary> canary) {
-    /**
-     * A release on trial, which serves {@code percent} percent of the clients while the current release serves the
-     * rest.
-     */
+    /** A release that is being tested on a percentage of the clients. */
     record Canary(@JsonUnwrapped Release release, int percent) {}
 
     /** Returns the initial record for an application that has never been deployed. */
@@ -41,8 +37,11 @@ record DeployRecord(
     }
 
     /**
-     * Returns this record updated for any edits to the application's definition, {@code defined}. An edit overrides a
-     * deploy: a new version replaces the deployed version, and a new target cancels the deploy, so the result is empty.
+     * Applies any edits of the application's definition to this record. An edited version replaces the deployed
+     * version. An edited target cancels the deploy.
+     *
+     * @param defined the current definition
+     * @return the updated record, or empty if the deploy is cancelled
      */
     Optional<DeployRecord> following(List<ApplicationDefinition> defined) {
         if (!Release.targets(defined).equals(definedTargets)) {
@@ -55,7 +54,7 @@ record DeployRecord(
                         : new DeployRecord(definedTargets, version, current.withVersion(version), previous, canary));
     }
 
-    /** Returns whether a deploy has moved some or all requests away from the target in the application's definition. */
+    /** Returns whether a deploy has redirected some or all requests away from the configured target. */
     boolean overridesTarget() {
         return !current.target().equals(Release.AS_DEFINED) || canary.isPresent();
     }
@@ -66,10 +65,9 @@ record DeployRecord(
     }
 
     /**
-     * Returns a copy in which {@code release} gets all requests and there is no canary.
+     * Returns a copy that sends all requests to the given release and has no canary.
      *
-     * @param back true for a rollback. The replaced release is then forgotten, so that a second rollback cannot return
-     *     to it
+     * @param back true for a rollback. The faulty release is forgotten, so another rollback cannot restore it
      */
     DeployRecord withOnly(Release release, boolean back) {
         Optional<Release> before = release.target().equals(current.target())
@@ -89,9 +87,8 @@ record DeployRecord(
     }
 
     /**
-     * Returns a copy of the application whose settings make it a canary for {@code percent} percent of the clients. The
-     * copy turns off {@code rollout.gate}, which would keep all requests away from the canary if its version looked
-     * incompatible.
+     * Returns a copy of the application, configured as a canary for the given percentage of clients. The {@code
+     * rollout.gate} setting is turned off, so that the canary gets requests even if its version looks incompatible.
      */
     private static Application asCanary(Application application, int percent) {
         ApplicationOptions options = application.options();

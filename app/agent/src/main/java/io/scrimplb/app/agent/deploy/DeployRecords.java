@@ -67,11 +67,10 @@ final class DeployRecords {
     }
 
     /**
-     * Updates the deploy records after the application definitions have changed. An edited definition overrides earlier
-     * deploys.
+     * Updates the deploy records after the application definitions have changed. Editing a definition overrides earlier
+     * deploys, and removing it deletes the record.
      *
-     * <p>A record is deleted when its application is removed. It is kept if the application has not been seen since
-     * startup, because the definition file may merely contain an error.
+     * <p>A definition that was already missing at startup does not count as removed. Its file may just have an error.
      */
     void follow(Map<String, List<ApplicationDefinition>> definitions) {
         Map<String, DeployRecord> before = all();

@@ -8,13 +8,14 @@ import java.util.OptionalInt;
 /**
  * The parameters of a deploy.
  *
- * @param target the new target, as returned by {@link io.scrimplb.app.core.config.ApplicationTarget#parse}; empty if a
- *     command restarts the application
- * @param version the version at the new target; empty to keep the current version
- * @param canary the percentage of clients to send to the target; empty for all clients
- * @param timeout the time allowed for the command, and again for the application to become healthy
+ * @param target the new target, as returned by {@link io.scrimplb.app.core.config.ApplicationTarget#parse}; empty if
+ *     the application is restarted by a command instead
+ * @param version the new version; empty to keep the current version
+ * @param canary the percentage of clients to send to the new target; empty for all clients
+ * @param timeout the time limit for each of two steps: running the command, and waiting until the application is
+ *     healthy
  * @param drainTimeout how long to wait for requests in flight
- * @param awaitsStreams whether that wait includes WebSockets and other streams to the old target
+ * @param awaitsStreams whether to also wait for the old target's streams, such as WebSockets
  */
 public record DeployRequest(
         Optional<String> target,
@@ -23,10 +24,7 @@ public record DeployRequest(
         Duration timeout,
         Duration drainTimeout,
         boolean awaitsStreams) {
-    /**
-     * The default deploy timeout. It equals the longest time for which a load balancer lets requests wait while an
-     * application restarts.
-     */
+    /** The default deploy timeout. It equals the longest time that a request may wait for an application to restart. */
     public static final Duration TIMEOUT = QueueSpec.MAX_HOLD;
 
     public static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(30);

@@ -30,14 +30,11 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Runs deploys and puts idle applications to sleep. All work runs on one worker, which uses no thread while neither
- * feature is in use. Thread-safe.
+ * Performs deployments and puts idle applications to sleep. Both tasks share one worker thread, which exists only while
+ * needed. Thread-safe.
  */
 public final class Deploys implements Feature, MembershipEvents {
-    /**
-     * How often to check for progress while a deploy is running, or while an application is being stopped for idleness
-     * or woken up.
-     */
+    /** The polling interval while an application is being deployed, put to sleep or woken up. */
     private static final Duration BUSY_PAUSE = Duration.ofMillis(10);
 
     private static final Duration IDLE_PAUSE = Duration.ofSeconds(1);
@@ -60,8 +57,8 @@ public final class Deploys implements Feature, MembershipEvents {
     private final AtomicBoolean stepDue = new AtomicBoolean();
 
     /**
-     * False while no application has been deployed or is configured to stop when idle. Most events can then be ignored
-     * without starting the worker.
+     * Whether any application uses deployments or stops when idle. If not, most events are ignored to avoid starting
+     * the worker thread.
      */
     private volatile boolean active;
 
@@ -224,9 +221,9 @@ public final class Deploys implements Feature, MembershipEvents {
     }
 
     /**
-     * Moves an application back to the target in its definition, undoing {@code scrimp deploy --to}.
+     * Undoes {@code scrimp deploy --to}, so that the application uses its configured target again.
      *
-     * @return one-line notes for the user; empty if no deploy had changed the target
+     * @return one-line notes for the user; empty if there was nothing to undo
      */
     public CompletableFuture<List<String>> returnToDefinition(String application) {
         CompletableFuture<List<String>> unchanged = CompletableFuture.completedFuture(List.of());
@@ -247,7 +244,7 @@ public final class Deploys implements Feature, MembershipEvents {
                 .thenCompose(notes -> notes);
     }
 
-    /** What the CLI reports about itself and the restart command each time it polls a deploy. */
+    /** The status that the CLI sends each time it polls a deploy. */
     public enum Signal {
         /** The CLI is still running. */
         ALIVE,
@@ -410,8 +407,8 @@ public final class Deploys implements Feature, MembershipEvents {
     }
 
     /**
-     * Tells the load balancers which endpoints to use and which applications' requests to queue, as the deploys and
-     * sleeping applications now require. Also schedules the next call to {@code step}.
+     * Tells the load balancers which endpoints to use and which requests to hold back. Both depend on the current
+     * deployments and sleeping applications. Also schedules the next call to {@code step}.
      */
     private void publish(long now) {
         Map<String, HoldMode> modes = new HashMap<>();
@@ -440,8 +437,8 @@ public final class Deploys implements Feature, MembershipEvents {
     }
 
     /**
-     * Stops managing deploys and sleeping applications, and withdraws this process's instructions to queue their
-     * requests. An application that is asleep is still announced as stopped.
+     * Stops managing deployments and idle applications. Tells the load balancers to stop holding back requests for this
+     * process. Applications that are asleep remain marked as stopped.
      */
     @Override
     public void leave() {

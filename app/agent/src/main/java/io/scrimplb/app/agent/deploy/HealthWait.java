@@ -32,7 +32,7 @@ final class HealthWait {
     private String reason = "it has no address";
 
     /**
-     * @param strict whether status 500 fails the check of an application that has no health check path; see {@link
+     * @param strict whether status 500 counts as a failure even when no health check path is configured; see {@link
      *     ApplicationHost#check}
      */
     HealthWait(ApplicationHost host, boolean strict) {
@@ -41,8 +41,9 @@ final class HealthWait {
     }
 
     /**
-     * Returns whether every endpoint has passed a health check, and starts the next check if one is due. Does not
-     * block, so call it repeatedly. Endpoints without an address are skipped, but at least one endpoint must pass.
+     * Advances the health checks without blocking. Call this repeatedly until it returns true.
+     *
+     * @return true once every endpoint with an address has passed. There must be at least one such endpoint
      */
     boolean hasPassed(List<ApplicationDefinition> endpoints, long nowNanos) {
         List<Application> all = endpoints.stream()

@@ -14,8 +14,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The differences between the applications as the user defined them and as they are announced. For example, a deploy
- * may have moved one to another port, and an idle one may have been stopped. Immutable.
+ * Adjusts the user's application definitions to reflect runtime state. For example, a deploy may have moved an
+ * application to another port, or an idle application may have been stopped. Load balancers see the adjusted
+ * definitions. Immutable.
  */
 public final class Overlay {
     /**
@@ -31,12 +32,11 @@ public final class Overlay {
     private static final int UNUSED_PORT = 9;
 
     /**
-     * Additional endpoints that a deploy needs while it is running.
+     * Additional endpoints that exist only during a deploy.
      *
-     * @param standby new endpoints to announce alongside the regular ones, so that load balancers can test them
-     * @param hidden endpoints to keep reachable without announcing them; see {@link Result}
-     * @param kept an endpoint to announce as stopped if the application temporarily has no other, so that it keeps its
-     *     routes
+     * @param standby new endpoints, announced so that load balancers can test them
+     * @param hidden endpoints that stay reachable but are not announced
+     * @param kept a placeholder endpoint that keeps the application's routes in place while there are no real endpoints
      */
     record Extras(
             List<ApplicationDefinition> standby,
@@ -46,10 +46,9 @@ public final class Overlay {
     }
 
     /**
-     * The endpoints of all applications after the overlay has been applied.
+     * The endpoints of all applications, with this overlay applied.
      *
-     * @param hidden endpoints that are not announced but must stay reachable, either for health checks or to finish
-     *     their requests
+     * @param hidden unannounced endpoints that must stay reachable for health checks or unfinished requests
      */
     public record Result(List<ApplicationDefinition> announced, List<ApplicationDefinition> hidden) {}
 
@@ -70,8 +69,8 @@ public final class Overlay {
     }
 
     /**
-     * Returns the settings for stopping an application when it is idle. Returns empty if it has none, or if its
-     * endpoints disagree about them.
+     * Returns the settings for stopping an idle application. Returns empty unless all endpoints have the same sleep
+     * settings.
      */
     static Optional<SleepConfig> sleepOf(List<ApplicationDefinition> endpoints) {
         return endpoints
@@ -81,8 +80,8 @@ public final class Overlay {
     }
 
     /**
-     * Returns whether the endpoint has an address to connect to. This is false for a stopped container, and for an
-     * application whose requests are all answered by a filter.
+     * Returns whether the endpoint has an address. A stopped container has none, and neither does an application that
+     * only serves a fixed response.
      */
     static boolean hasAddress(ApplicationDefinition endpoint) {
         return endpoint.application().hasPort() || endpoint.local().isPresent();
@@ -126,18 +125,15 @@ public final class Overlay {
     }
 
     /**
-     * Returns the placeholder to announce for a stopped endpoint.
+     * Creates the placeholder that is announced while an endpoint is stopped.
      *
-     * <p>An ordinary local endpoint keeps its port. A container gets a dummy port, because its old address may soon
-     * belong to another container.
-     *
-     * <p>The placeholder keeps the names of the index and fallback files, so that access rules for those files also
-     * apply to requests that arrive while the endpoint is stopped.
+     * <p>A container's placeholder gets a dummy port, because another container may reuse the old address. A static
+     * site's placeholder keeps its index and fallback file names, because access rules depend on them.
      */
     private static ApplicationDefinition stopped(ApplicationDefinition endpoint) {
         Application application = endpoint.application();
         boolean ownPort = application.endpoint() == null && application.hasPort();
-        // Keep the creation time. Only containers have one, so the load balancers use it to recognize a stopped
+        // Keep the creation time, which is set only for containers. Load balancers need it to recognize a stopped
         // container.
         long createdMillis =
                 application.endpoint() == null ? 0 : application.endpoint().createdMillis();

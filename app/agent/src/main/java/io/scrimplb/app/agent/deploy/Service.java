@@ -5,9 +5,8 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The systemd unit or containers that run an application. It is used to stop the application when idle and to start it
- * on demand. No method blocks. On failure, a future completes with an exception that has a one-line message for the
- * user.
+ * Starts and stops an application's systemd unit or containers, so that the application can sleep while idle. No method
+ * blocks. A failed future carries a one-line message for the user.
  */
 public interface Service {
     /**
@@ -27,7 +26,7 @@ public interface Service {
 
     CompletableFuture<Boolean> isRunning();
 
-    /** Finds the service that runs an application, based only on definitions from this machine. */
+    /** Looks up the service that runs a local application. */
     @FunctionalInterface
     interface Finder {
         /** Returns the application's service, or empty if its definition has just been removed. */

@@ -34,8 +34,8 @@ import org.slf4j.LoggerFactory;
  */
 final class Sleeper {
     /**
-     * Time allowed for the service to start and become healthy. It expires before queued requests time out, so that
-     * clients are told that the start failed instead of just getting a timeout.
+     * Time allowed for the service to start and become healthy. It is shorter than the request queue's timeout, so that
+     * waiting clients are told that the start failed.
      */
     static final Duration START_LIMIT = Duration.ofSeconds(50);
 
@@ -46,8 +46,8 @@ final class Sleeper {
     private static final Duration WARM_LIMIT = Duration.ofSeconds(10);
 
     /**
-     * Before an idle service is stopped, the load balancers must confirm that they are queueing new requests for it. If
-     * they do not confirm within this time, the service keeps running.
+     * How long to wait for all load balancers to start queueing requests, before stopping an idle service. On timeout,
+     * the service is left running.
      */
     private static final Duration DOZE_LIMIT = Duration.ofSeconds(5);
 
@@ -55,8 +55,8 @@ final class Sleeper {
     private static final Duration LOOK_PAUSE = Duration.ofSeconds(30);
 
     /**
-     * How often to check whether the service is running when it may just have crashed: right after a start, or while
-     * requests are queued for it.
+     * A shorter polling interval for detecting a crash quickly. It applies right after the service has started, and
+     * while requests are queued.
      */
     private static final Duration SHORT_LOOK_PAUSE = Duration.ofSeconds(1);
 
@@ -83,8 +83,8 @@ final class Sleeper {
     private long usedNanos;
 
     /**
-     * The last {@link io.scrimplb.membership.ApplicationUsage#activity} value from each load balancer for each
-     * application. A changed value reveals requests that began and ended between two reports.
+     * The latest activity counters, by load balancer and application. Comparing the counters detects short requests
+     * that ran between two reports.
      */
     private final Map<String, Long> activity = new HashMap<>();
 
@@ -94,7 +94,7 @@ final class Sleeper {
     private boolean lookDue = true;
     private HealthWait health;
 
-    /** When this process began starting the service, or null if it was started externally. */
+    /** The time at which this process told the service to start. Null if something else started the service. */
     private @Nullable Long startedNanos;
 
     private boolean wanted;
@@ -126,8 +126,8 @@ final class Sleeper {
     }
 
     /**
-     * Makes the next step start the service, even if an earlier start failed or the service seems to be running
-     * already.
+     * Requests that the service be started on the next call to {@code step}. The request applies even if an earlier
+     * start failed or the service seems to be running.
      */
     void wake(long nowNanos) {
         wanted = true;
@@ -197,8 +197,8 @@ final class Sleeper {
     }
 
     /**
-     * Polls whether the service is running, and returns empty until a new result is available. If the initial poll
-     * fails, the service is assumed to be running, because letting requests through does the least harm.
+     * Polls whether the service is running, and returns empty if there is no new result. If the first poll fails, the
+     * service is assumed to be running, so that requests are not blocked.
      */
     private Optional<Boolean> isRunning(boolean soon, long nowNanos) {
         CompletableFuture<Boolean> asked = look;
@@ -286,7 +286,7 @@ final class Sleeper {
         }
     }
 
-    /** Returns whether any requests or streams are in flight, or have been since the last call. */
+    /** Returns whether any request or stream has been active at any time since the last call. */
     private boolean isUsed() {
         boolean used = false;
         Set<String> answered = new HashSet<>();

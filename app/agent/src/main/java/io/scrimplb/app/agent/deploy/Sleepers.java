@@ -37,7 +37,11 @@ final class Sleepers {
         this.services = services;
     }
 
-    /** Creates, updates and removes sleepers to match the definitions, which are keyed by application name. */
+    /**
+     * Keeps one {@code Sleeper} for each service whose applications are configured to sleep when idle.
+     *
+     * @param definitions the current definitions, by application name
+     */
     void follow(Map<String, List<ApplicationDefinition>> definitions, DeployRecords records, long nowNanos) {
         Map<String, Map<String, List<ApplicationDefinition>>> groups = new HashMap<>();
         List<Problem> found = new ArrayList<>();
@@ -70,8 +74,8 @@ final class Sleepers {
     }
 
     /**
-     * Starts a sleeping systemd unit after its {@code sleep-after} setting has been removed. Requests no longer wake
-     * the unit, so it would otherwise stay stopped forever.
+     * Handles the removal of a {@code sleep-after} setting. If the systemd unit is asleep, it is started now, because
+     * requests will no longer wake it.
      */
     private void dismiss(Sleeper sleeper, Map<String, List<ApplicationDefinition>> definitions) {
         boolean needed = sleeper.applications().stream()

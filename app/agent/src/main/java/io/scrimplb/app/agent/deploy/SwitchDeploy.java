@@ -60,7 +60,7 @@ final class SwitchDeploy implements Deploy {
     private final DeployRecord before;
     private Release wanted;
 
-    /** The endpoints of the requested release. {@code fresh} is the subset that has not been announced yet. */
+    /** The endpoints of the release being deployed. Those not yet announced are also in the {@code fresh} list. */
     private final List<ApplicationDefinition> coming;
 
     private final List<ApplicationDefinition> fresh;
@@ -115,8 +115,8 @@ final class SwitchDeploy implements Deploy {
 
     @Override
     public Overlay.Extras extras() {
-        // Prepare the new endpoints for testing by the load balancers. Give them weight 0 and the old version name, so
-        // that they neither get requests nor start a rollout yet.
+        // Build standby copies of the new endpoints, so that the load balancers can test them. Weight 0 keeps requests
+        // away. Using the old version name keeps a rollout from starting.
         List<ApplicationDefinition> standby = fresh.stream()
                 .map(endpoint -> endpoint.withApplication(endpoint.application()
                         .withVersion(before.current().versionOrNone().orElse(null))
@@ -211,8 +211,8 @@ final class SwitchDeploy implements Deploy {
                 && behind.isEmpty()
                 && usage.endpoints().filter(among(leaving)).allMatch(one -> one.role() == EndpointRole.WITHDRAWN);
         boolean waits = usage.endpoints().filter(among(coming)).anyMatch(one -> one.role() == EndpointRole.WAITING);
-        // Revert the switch if it could not be saved to disk, because a restart would silently undo it. This is
-        // unnecessary if the load balancers decided on the switch, because they remember it themselves.
+        // If the switch could not be saved, revert it now, or a restart would silently undo it. This is unnecessary for
+        // Kind.DECIDED, which the load balancers have already recorded.
         boolean decided = kind == Kind.DECIDED;
         Optional<String> unsaved = decided ? Optional.empty() : saved.getNow(Optional.empty());
         if (unsaved.isPresent()) {

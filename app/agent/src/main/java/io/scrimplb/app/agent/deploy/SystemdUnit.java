@@ -14,7 +14,9 @@ public final class SystemdUnit implements Service {
     /** Timeout for {@code systemctl}, which is longer than systemd's own default timeout of 90 s. */
     private static final Duration LIMIT = Duration.ofSeconds(100);
 
-    /** The exit codes of {@code is-active} for a unit that is not active, or not known. */
+    /**
+     * Matches the error from {@code systemctl is-active} for an inactive unit (status 3) or an unknown unit (status 4).
+     */
     private static final Set<Integer> INACTIVE = Set.of(3, 4);
 
     private static final Pattern DENIED = Pattern.compile("(?i)access denied|authentication required");

@@ -8,8 +8,8 @@ import java.util.Optional;
 /**
  * Chooses the version name for a deploy. Stateless.
  *
- * <p>Load balancers block a version that was rolled back, and a backend cannot lift the block. So that the user can
- * deploy that version again, this class appends a number to its name. The suffix does not affect compatibility with
+ * <p>Load balancers block a version that was rolled back, and a backend cannot lift the block. If the user deploys such
+ * a version again, it gets a numbered name, such as {@code 1.5.0+2}. The suffix does not affect compatibility with
  * other versions.
  */
 final class VersionChoice {
@@ -25,11 +25,11 @@ final class VersionChoice {
     private VersionChoice() {}
 
     /**
-     * Returns a version name that the load balancers will send requests to: {@code wanted} if possible, otherwise a
-     * numbered variant such as {@code 1.5.0+2}.
+     * Chooses the version name for a deploy. The requested name may be unavailable, for example because it was rolled
+     * back earlier. A number is then appended, as in {@code 1.5.0+2}.
      *
-     * @param wanted the requested version, or empty if there is none
-     * @param beside for a canary deploy, the version that continues to serve; otherwise empty
+     * @param wanted the requested name; may be empty
+     * @param beside the current version if this is a canary deploy, otherwise empty
      */
     static String choose(String application, String wanted, Optional<String> beside, FleetUsage usage) {
         String version = wanted;

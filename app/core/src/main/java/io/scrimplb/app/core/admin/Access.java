@@ -5,16 +5,13 @@ import java.util.Optional;
 
 /** An access level of the admin API. Each client is granted a level, and each resource requires one. */
 public enum Access {
-    /**
-     * Allows only pages that contain no data. Any client that can reach the admin address has this level without a
-     * token.
-     */
+    /** Access without a token. It covers only pages that reveal no data. */
     PUBLIC("public"),
     /** Allows reading all resources, but no changes. */
     READ("viewer"),
     /**
-     * Allows only announcing applications, and only with the domains, ports and addresses that the client's token
-     * permits.
+     * Allows the client to announce applications and nothing else. The client's token limits the domains, ports and
+     * addresses.
      */
     ANNOUNCE("announcer"),
     /** Allows all operations. */
@@ -32,10 +29,11 @@ public enum Access {
     }
 
     /**
-     * Returns whether a client with this access level may use a resource.
+     * Returns whether this access level is sufficient for a request.
      *
      * @param demanded the access level that the resource requires
-     * @param reads whether the request is read-only; viewers may also read the resources meant for announcers
+     * @param reads whether the request is read-only. If so, {@code READ} access also satisfies a demand for {@code
+     *     ANNOUNCE}
      */
     boolean allows(Access demanded, boolean reads) {
         return this == OPERATE

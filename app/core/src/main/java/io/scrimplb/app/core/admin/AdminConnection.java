@@ -50,8 +50,8 @@ final class AdminConnection extends SimpleChannelInboundHandler<HttpObject> {
     /** Timeout for receiving a complete request, and for writing each chunk of the response. */
     static final Duration STEP = Duration.ofSeconds(10);
     /**
-     * Timeout for receiving the next complete request on an idle connection. It exceeds one minute, the longest common
-     * interval between metrics scrapes.
+     * How long an idle connection waits for the next complete request. Long enough for a client that scrapes metrics
+     * once a minute.
      */
     static final Duration IDLE = Duration.ofSeconds(75);
     /**
@@ -70,7 +70,7 @@ final class AdminConnection extends SimpleChannelInboundHandler<HttpObject> {
     /** Maximum size of a request body. */
     static final int MAX_BODY_BYTES = 256 * 1024;
 
-    /** The client of a streaming response is disconnected when this many bytes are waiting to be sent to it. */
+    /** Maximum backlog of a streaming response. A client that falls further behind is disconnected. */
     static final int MAX_UNSENT_BYTES = 64 * 1024;
 
     /**
@@ -177,8 +177,8 @@ final class AdminConnection extends SimpleChannelInboundHandler<HttpObject> {
             return;
         }
         admission.checkLength((long) body.size() + part.readableBytes());
-        // Only authenticated clients are allowed a body this large. Count their uploads under a separate connection
-        // limit, so that a flood of anonymous connections cannot evict them.
+        // Only authenticated clients may send large bodies. Give their uploads a separate connection limit, so that
+        // anonymous connections cannot crowd them out.
         if (admission.maxBodyBytes() > AdminHandler.MAX_PUBLIC_BODY_BYTES) {
             moveTo(limits.receiving());
         }

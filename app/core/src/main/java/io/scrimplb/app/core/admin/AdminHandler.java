@@ -29,7 +29,7 @@ final class AdminHandler {
     /** Maximum length of a header value that is passed to resources. Longer headers are ignored. */
     private static final int MAX_HEADER_CHARS = 1_000;
 
-    /** Replaces the request's URI for public resources. They take no parameters, so the client's query is discarded. */
+    /** Passed to public resources instead of the real URI, because they take no query parameters. */
     private static final URI NO_QUERY = URI.create("/");
 
     private static final String READINESS = "/readyz";
@@ -47,9 +47,9 @@ final class AdminHandler {
      * Creates a handler.
      *
      * @param hostGuard checks the {@code Host} header; null to allow any host name
-     * @param socket supplies the Unix socket of this process, if it currently has one
-     * @param published whether the handler serves the console's domain, where all requests arrive through the proxy and
-     *     can originate anywhere
+     * @param socket supplies the path of this process's Unix socket, if any
+     * @param published whether the handler serves the console's public domain. If so, requests arrive through the proxy
+     *     and may come from anywhere
      */
     AdminHandler(
             Authentication authentication,
@@ -103,8 +103,8 @@ final class AdminHandler {
         }
         Optional<ResourceTable.Match> match = table.find(request.method().name(), path);
         boolean forwarded = published || ForwardingGuard.isForwarded(request.headers());
-        // Allow a readiness check from this machine without a token. A checker that had to send a token could leak it
-        // to an unrelated process that has taken the admin port.
+        // Local readiness checks need no token. If they had to send one, it could leak to an unrelated process that has
+        // taken the admin port.
         boolean localCheck = reads && path.equals(READINESS) && client.isLoopbackAddress() && !forwarded;
         boolean everybody =
                 localCheck || (match.isPresent() && match.get().page().access() == Access.PUBLIC);
@@ -145,8 +145,8 @@ final class AdminHandler {
     }
 
     /**
-     * Creates the 401 error for a modifying request that has no token. The response includes the path of the Unix
-     * socket, where no token is needed, so that the CLI can retry there.
+     * Creates the 401 error for an attempt to make a change without a token. The response includes the path of the Unix
+     * socket. The CLI can retry on that socket without a token.
      */
     private RequestRefusedException changeWithoutToken() {
         Optional<Path> path = socket.get();
@@ -182,11 +182,10 @@ final class AdminHandler {
     }
 
     /**
-     * Returns the identity of a client that has not authenticated.
+     * Returns the identity of an unauthenticated client.
      *
-     * <p>On the console's public domain, each such client is named after its address. The reason is that worker threads
-     * are rationed by caller name. If all anonymous clients had the same name, one of them could take all their threads
-     * and keep the others from logging in.
+     * <p>Worker threads are rationed per identity. If the console is public, each client address gets its own identity,
+     * so that one anonymous client cannot block all logins.
      */
     private Caller stranger(InetAddress client) {
         return published
@@ -200,8 +199,8 @@ final class AdminHandler {
     private Map<String, String> headers(HttpRequest request, String path) {
         Map<String, String> headers = new HashMap<>();
         if (published && path.equals(Resource.LOGIN)) {
-            // The login step in front of the console may report the user's identity in any header, so pass all headers
-            // to the resource.
+            // Pass all headers to the login resource, because the authentication service may put the user's identity in
+            // any header.
             request.headers()
                     .forEach(line -> headers.merge(
                             line.getKey().toLowerCase(Locale.ROOT), line.getValue(), (one, more) -> one + "," + more));

@@ -22,18 +22,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Detects the admin addresses of all load balancers and backends on this machine, so that they cannot be used as
- * endpoints. Otherwise, a remote client could reach an admin server through a TCP application and be trusted as a local
- * client.
+ * Detects the admin ports of all Scrimp LB processes on this machine. These ports must not be used as endpoints, or
+ * remote clients could reach them and be trusted as local clients.
  *
- * <p>Each process advertises its admin port with a <em>marker</em>: an idle UDP socket connected to the same port
- * number at {@link #MARK}. Linux lists this socket for all users of the network namespace, and removes it when the
- * process dies. On other systems, a process knows only its own admin address.
+ * <p>Each process advertises its admin port by opening a <em>marker</em> socket; see {@link #MARK}. On Linux, markers
+ * are visible to other processes. Elsewhere, a process knows only its own admin port. A marker is ignored if another
+ * user owns the listener, so users cannot block each other's applications.
  *
- * <p>A marker counts only if the same user owns the listener on that port, so nobody can block another user's
- * application.
- *
- * <p>Thread-safe. Event loops may call this class, because it takes no locks and reads only in-memory kernel tables.
+ * <p>Thread-safe and lock-free. May be called on event loops.
  */
 public final class AdminPorts {
 
@@ -44,13 +40,12 @@ public final class AdminPorts {
      */
     private static final InetAddress MARK = new InetSocketAddress("127.83.67.76", 0).getAddress();
 
-    /** How long the list of ports that local processes have marked as admin ports is cached. */
+    /** How long to cache the list of this machine's admin ports. */
     private static final long FRESH_NANOS = TimeUnit.MILLISECONDS.toNanos(25);
 
     /**
-     * A read of the kernel's socket table counts as slow if it takes longer than this. Any local user can cause that by
-     * opening many sockets. While reads are slow, they run less often and on a worker thread, so that they do not block
-     * an event loop.
+     * If reading the kernel's socket table takes longer than this, later reads move to a worker thread and become less
+     * frequent. Otherwise any local user could stall an event loop by opening many sockets.
      */
     private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
@@ -64,9 +59,10 @@ public final class AdminPorts {
     private volatile Reading reading = new Reading(System.nanoTime() - FRESH_NANOS, List.of(), Map.of());
 
     /**
-     * A snapshot of the UDP sockets with which local processes mark their admin ports.
+     * A snapshot of this machine's admin ports.
      *
-     * @param verdicts caches whether an endpoint is an admin address, for endpoints whose port is marked
+     * @param marks the UDP sockets that local processes open to advertise their admin ports
+     * @param verdicts cached results of {@code contains}
      */
     private record Reading(long nanos, List<SocketTable.Entry> marks, Map<InetSocketAddress, Boolean> verdicts) {}
 
@@ -83,8 +79,8 @@ public final class AdminPorts {
     record Mark(Closeable socket, long nanos) {
 
         /**
-         * Opens a UDP socket that shows other local processes that the port is an admin port, until {@link #close} is
-         * called.
+         * Marks {@code port} as an admin port until {@link #close} is called. The mark is a UDP socket that other local
+         * processes can see.
          */
         static Mark of(int port) {
             Closeable socket = () -> {};
@@ -150,9 +146,8 @@ public final class AdminPorts {
                 return true;
             }
             List<SocketTable.Entry> listeners = SocketTable.listeners(new InetSocketAddress(host, port));
-            // Any local user can advertise any port as an admin port, so check that those who did also own the
-            // listening sockets. If nothing listens yet, assume that it is an admin port, because a process advertises
-            // its port just before binding it.
+            // Any local user can create the marker socket that identifies an admin port. So check that the same user
+            // owns the listener. If there is no listener, trust the marker, since markers are created first.
             boolean admin = listeners.isEmpty()
                     ? !users.isEmpty()
                     : listeners.stream().allMatch(listener -> users.contains(listener.userId()));
@@ -189,8 +184,7 @@ public final class AdminPorts {
                     .filter(socket -> socket.remote().getAddress().equals(MARK))
                     .toList();
         } catch (IOException e) {
-            // The read can fail because clients have exhausted the file descriptors. Keep the previous list of admin
-            // ports in that case.
+            // Keep the previous list of admin ports. The process may have run out of file descriptors.
             marks = last.marks();
         }
         Reading next = new Reading(now, marks, new ConcurrentHashMap<>());

@@ -9,12 +9,12 @@ import java.util.Optional;
 /**
  * A complete request for a {@link Resource}.
  *
- * @param path the path as the client sent it, without the query
- * @param variables the decoded path variables, keyed by their names in the resource's path
+ * @param path the raw path, without the query
+ * @param variables the decoded path variables, by name
  * @param query the decoded query parameters
  * @param ifMatch the value of the {@code If-Match} header
- * @param headers the {@code accept}, {@code accept-encoding} and {@code last-event-id} headers, if present. A login
- *     request on the console's domain has all headers
+ * @param headers normally only {@code accept}, {@code accept-encoding} and {@code last-event-id}. For console logins,
+ *     all headers are included
  * @param client the client's address
  */
 public record AdminRequest(

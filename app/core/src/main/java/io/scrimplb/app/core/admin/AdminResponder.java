@@ -24,15 +24,14 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves the admin resources from within the proxy, on the console's domain. Every client needs an API token there,
- * regardless of its address. The responder never connects to the admin address and shares no connections, threads or
- * failed-login counters with it. Thread-safe.
+ * Serves the admin API on the console's domain, from within the proxy. Every client needs an API token, wherever it
+ * connects from. Thread-safe.
+ *
+ * <p>This responder is independent of the server on the admin address. The two share no connections, threads or
+ * failed-login counters.
  */
 public final class AdminResponder implements Responder, AutoCloseable {
-    /**
-     * Maximum number of requests queued for token verification, which takes microseconds. Additional requests get
-     * status 503.
-     */
+    /** Maximum number of requests that may wait to have their token verified. Further requests get status 503. */
     static final int MAX_WAITING = 512;
 
     /** Memory overhead of the objects for one header, excluding its characters. */
@@ -190,8 +189,8 @@ public final class AdminResponder implements Responder, AutoCloseable {
             Map<String, String> headers = new HashMap<>(AdminConnection.SECURITY_HEADERS);
             headers.put("Content-Type", reply.contentType());
             headers.put("Cache-Control", "no-store");
-            // Stop other sites from controlling a console window that they opened. They could otherwise send it to the
-            // login page repeatedly, until the user hits the login limit.
+            // Stop another site from opening the console in a window and controlling that window. The site could
+            // otherwise load the login page repeatedly until the user hits the login limit.
             headers.put("Cross-Origin-Opener-Policy", "same-origin");
             headers.putAll(reply.headers());
             Consumer<Reply.ResponseStream> stream = reply.stream();

@@ -97,9 +97,9 @@ public final class AdminServer implements AutoCloseable {
                     "admin-address " + shown + " can be reached from outside; set admin-token, or use 127.0.0.1");
         }
         HostGuard guard = host.isLoopbackAddress() ? new HostGuard(address.getHostString()) : null;
-        // Tell the other Scrimp processes on this machine that this is an admin port, so that they never forward client
-        // traffic to it. Do so before binding, to leave no gap. With port 0 this has to wait, because the number is not
-        // known yet.
+        // Register the admin port, so that other local Scrimp processes never forward client traffic to it. Do this
+        // before binding, so that the port is never unprotected. An ephemeral port (0) can be registered only after
+        // binding.
         AdminPorts.Mark early = address.getPort() == 0 ? null : AdminPorts.Mark.of(address.getPort());
         ServerBootstrap bootstrap =
                 bootstrap(token, Caller.LOCAL, settings.tokens(), guard).channel(NioServerSocketChannel.class);
@@ -191,7 +191,7 @@ public final class AdminServer implements AutoCloseable {
         return loop.next();
     }
 
-    /** Closes the address and all its connections. Idempotent. */
+    /** Stops listening and closes all connections. Idempotent. */
     @Override
     public void close() {
         channels.forEach(channel -> channel.close().awaitUninterruptibly(CLOSE_WAIT_SECONDS, TimeUnit.SECONDS));
@@ -231,7 +231,7 @@ public final class AdminServer implements AutoCloseable {
     /** Sets up the Netty handlers of each new connection. */
     static final class AdminPipeline extends ChannelInitializer<Channel> {
         private static final int MAX_REQUEST_LINE_BYTES = 4 * 1024;
-        /** Room for a token of 4,096 characters with up to 3 bytes each, and for other headers. */
+        /** Maximum size of all request headers. A token alone can take 12 KiB (4,096 characters of 3 bytes). */
         private static final int MAX_HEADER_BYTES = 16 * 1024;
 
         private final AdminHandler handler;

@@ -4,12 +4,11 @@ import java.net.InetSocketAddress;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The configuration of the admin address.
+ * The settings of the admin listener.
  *
  * @param address the address to bind; port 0 selects an ephemeral port
- * @param token grants full access to clients that send it as {@code Authorization: Bearer}. May be null only for a
- *     loopback address
- * @param tokens the API tokens that are accepted in addition
+ * @param token the bearer token for full access. May be null only if the address is a loopback address
+ * @param tokens additional API tokens
  */
 public record AdminSettings(
         InetSocketAddress address, @Nullable String token, ApiTokens tokens) {

@@ -17,15 +17,16 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /**
- * The directory of the Unix socket that CLI commands use to reach a process. It lies in the state directory and has a
- * name such as {@code admin-lb} or {@code admin-backend-2}. Only root and the process's user can access it. A running
- * process keeps the directory locked, so a socket in an unlocked directory is left over from a crash.
+ * The directory that holds a process's Unix socket for CLI commands, such as {@code admin-lb} in the state directory.
+ * Only root and the process's user have access.
+ *
+ * <p>A running process keeps its directory locked. A socket in an unlocked directory is left over from a crash.
  */
 public final class AdminSocket implements AutoCloseable {
 
     /**
-     * A response header that carries the URL-encoded path of the Unix socket. It is sent when a change is refused
-     * because the request has no token.
+     * A response header that contains the Unix socket's path, URL-encoded. The admin API adds this header when it
+     * rejects a change for lack of a token.
      */
     public static final String HEADER = "Scrimp-Socket";
 
@@ -79,7 +80,10 @@ public final class AdminSocket implements AutoCloseable {
         }
     }
 
-    /** Returns the sockets of the given role that are visible to the current user. Their processes may have crashed. */
+    /**
+     * Lists a role's admin sockets, as far as the current user can see them. The list may include sockets left behind
+     * by crashed processes.
+     */
     public static List<AdminSocket> in(Path state, Role role) {
         return IntStream.rangeClosed(1, MAX_PROCESSES)
                 .mapToObj(number -> new AdminSocket(directory(state, role, number)))
@@ -88,8 +92,8 @@ public final class AdminSocket implements AutoCloseable {
     }
 
     /**
-     * Returns the admin socket at a path, or empty if the path is not absolute or does not end with the name of an
-     * admin socket.
+     * Returns the admin socket at a path. Returns empty unless the path is absolute and its file name is {@code
+     * socket}.
      */
     public static Optional<AdminSocket> at(Path socket) {
         return Optional.ofNullable(socket.getParent())
@@ -150,9 +154,8 @@ public final class AdminSocket implements AutoCloseable {
     }
 
     /**
-     * Returns the absolute path that identifies a configuration file. Symbolic links among its parent directories are
-     * resolved. If the file itself is a link, it is not followed, because a deployment may point it elsewhere while the
-     * process runs.
+     * Returns the absolute path that identifies a configuration file. Symbolic links are resolved, except in the last
+     * path component. A deployment may change the target of that last link while the process runs.
      */
     private static String name(Path file) {
         Path absolute = file.toAbsolutePath().normalize();

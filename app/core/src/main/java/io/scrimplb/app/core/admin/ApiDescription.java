@@ -18,15 +18,15 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Generates the OpenAPI 3.1 description of the admin API. It lists the paths, methods and roles that this process
- * actually serves. Their documentation comes from YAML files in the {@code openapi} directory next to this class. Each
- * file is named after one of the resources it describes: for example, {@code config.yaml} is loaded if {@code
- * /api/v1/config} exists. Thread-safe.
+ * Generates the OpenAPI 3.1 description of this process's admin API. Thread-safe.
+ *
+ * <p>The text comes from YAML files in the {@code openapi} resource directory. For example, if this process serves
+ * {@code /api/v1/config}, then {@code config.yaml} is loaded.
  */
 final class ApiDescription {
     static final String PATH = "/api/v1/openapi.json";
 
-    /** Name of the file with the definitions that belong to no particular resource group. */
+    /** Name of the file that holds the common OpenAPI definitions. */
     private static final String COMMON = "admin";
 
     private static final Pattern GROUP = Pattern.compile("/api/v1/([a-z-]+).*");
@@ -36,9 +36,8 @@ final class ApiDescription {
     private byte @Nullable [] json;
 
     /**
-     * Creates the description.
-     *
-     * @param pages the pages of this process; more may be added to the list until the first request
+     * @param pages the admin pages that this process serves. The caller may extend the list until the description is
+     *     first requested
      */
     ApiDescription(List<Page> pages) {
         this.pages = pages;

@@ -14,13 +14,12 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * The payload of an admin API token. {@link ApiTokenKey} signs and verifies it.
+ * The payload of an admin API token, signed and verified by {@link ApiTokenKey}.
  *
- * @param name the name of the person or program, as recorded in the change history: 1 to 64 letters, digits and {@code
- *     . _ @ + -}
- * @param claims restricts what an announcer may announce
+ * @param name the token holder's name, shown in the change history; 1 to 64 letters, digits and {@code . _ @ + -}
+ * @param claims limits the applications that the holder may announce
  * @param expires the expiry time, in whole seconds
- * @param session a random string for the token of a console session, otherwise empty
+ * @param session a random ID if the token belongs to a console session, otherwise empty
  */
 public record ApiToken(String name, Access access, Claims claims, Instant expires, String session) {
     /** The caller name of a client that sends the configured {@code admin-token}. */

@@ -25,8 +25,8 @@ import javax.crypto.spec.SecretKeySpec;
 public final class ApiTokenKey {
     static final String PREFIX = ClusterSecret.API_TOKEN_PREFIX;
     /**
-     * Maximum token length. It leaves room for other headers even in proxies and clients that limit all headers to 8
-     * KiB.
+     * Maximum token length. Some proxies and clients allow only 8 KiB of headers in total, and the token must leave
+     * room for other headers.
      */
     static final int MAX_CHARS = 4_000;
 
@@ -87,8 +87,8 @@ public final class ApiTokenKey {
     }
 
     /**
-     * Returns an identifier for a token signed with this key. It consists of 128 bits of the token's SHA-256 hash and
-     * does not reveal the token.
+     * Returns a non-secret ID for a token that this key has signed. The ID is the first 128 bits of the token's SHA-256
+     * hash.
      */
     CredentialRef credentialOf(String text) {
         return new CredentialRef(HexFormat.of().formatHex(JdkCrypto.sha256(bytes(text)), 0, 16), authority);

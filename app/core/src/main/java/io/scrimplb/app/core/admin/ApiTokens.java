@@ -11,8 +11,8 @@ public interface ApiTokens {
     record Signed(ApiToken token, CredentialRef credential) {}
 
     /**
-     * Returns the keys of all secrets that may have signed a currently valid token. The list is empty if there is no
-     * cluster secret.
+     * Returns the keys for verifying token signatures, one for each cluster secret that is still accepted. The list is
+     * empty if the cluster has no secret.
      */
     List<ApiTokenKey> keys();
 
@@ -22,9 +22,10 @@ public interface ApiTokens {
     }
 
     /**
-     * Returns a token policy under which an operator's token grants only read access. Other tokens signed with one of
-     * {@code keys} keep their role. Tokens of console sessions are rejected, because this policy cannot tell whether
-     * the user has logged out.
+     * Returns a token policy that reduces operator tokens to read access. Other roles are unaffected. Console session
+     * tokens are rejected, because the policy cannot tell whether the user has logged out.
+     *
+     * @param keys supplies the keys for verifying token signatures
      */
     static ApiTokens readOnly(Supplier<List<ApiTokenKey>> keys) {
         return new ApiTokens() {

@@ -13,13 +13,11 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Identifies the sender of a request by the token in its {@code Authorization} header (RFC 6750, 2.1). Not thread-safe.
+ * Authenticates requests by their bearer token (RFC 6750, 2.1). Not thread-safe.
  *
- * <p>An address that has sent too many wrong tokens gets status 429. A valid token still works from that address, so an
- * attacker cannot lock out an operator who shares it.
- *
- * <p>The exception is an {@code admin-token} that is short enough to be guessed. It is not even checked while the
- * address is blocked, because the attacker could otherwise keep guessing at full speed.
+ * <p>An address that sends too many wrong tokens gets status 429. Valid tokens are still accepted from that address, so
+ * that an attacker cannot lock out an operator. The exception is a short {@code admin-token}, which an attacker could
+ * otherwise find by brute force.
  */
 final class Authentication {
     /** The value of {@code WWW-Authenticate} in a response with status 401. */
@@ -37,10 +35,10 @@ final class Authentication {
     /**
      * Creates the authenticator.
      *
-     * @param adminToken the token that grants full access, or null if reading requires no token
-     * @param withoutToken the identity of clients when no admin-token is configured; {@link Caller#ANYBODY} to accept
-     *     only API tokens
-     * @param tokens the API tokens issued to people and programs
+     * @param adminToken the token that grants full access, or null if none is configured
+     * @param withoutToken the identity given to anonymous clients when {@code adminToken} is null. Pass {@link
+     *     Caller#ANYBODY} to require an API token instead
+     * @param tokens verifies API tokens
      */
     Authentication(
             @Nullable String adminToken,
@@ -81,8 +79,7 @@ final class Authentication {
         if (guessable && wrong.tooMany(client)) {
             throw tooMany();
         }
-        // Recover the bytes that the client sent. Netty decodes each header byte as one character, which ISO-8859-1
-        // reverses.
+        // Netty decodes headers as ISO-8859-1, so encoding with the same charset recovers the original bytes.
         byte[] bytes = shown.get().getBytes(StandardCharsets.ISO_8859_1);
         // Compare in constant time, so that the token cannot be guessed byte by byte.
         if (!MessageDigest.isEqual(bytes, adminToken)) {

@@ -6,12 +6,12 @@ import io.scrimplb.membership.CredentialRef;
 /**
  * Identifies who sent an admin request.
  *
- * @param name the name to record in the change history: the API token's name, {@code admin} for the admin-token, or
- *     {@code local} without a token
+ * @param name the caller's name in the change history. This is normally the name of the API token. It is "admin" if the
+ *     caller sent the {@code admin-token}, and "local" if the caller sent no token
  * @param claims the domains, ports and addresses that the caller may announce
  * @param credential identifies the caller's token, if the token can be revoked
- * @param ownsProcess whether the caller is trusted like somebody who can access this process's files. True for the Unix
- *     socket, the admin-token and operators logged in to the console
+ * @param ownsProcess whether the caller is trusted as fully as the user running this process. True for callers who use
+ *     the Unix socket, the {@code admin-token} or an operator's console login
  */
 public record Caller(String name, Access access, Claims claims, CredentialRef credential, boolean ownsProcess) {
     /** An unauthenticated client, which may use only public resources. */
@@ -19,8 +19,8 @@ public record Caller(String name, Access access, Claims claims, CredentialRef cr
     /** A client that sent the configured {@code admin-token}. */
     static final Caller ADMIN = new Caller(ApiToken.ADMIN, Access.OPERATE, Claims.UNLIMITED, CredentialRef.NONE, true);
     /**
-     * Any local user when no admin-token is configured. This caller has an operator's read access but cannot make
-     * changes.
+     * A local user who sent no token. Such users are accepted if {@code admin-token} is not set. They have an
+     * operator's read access, but cannot make changes.
      */
     static final Caller LOCAL = new Caller(ApiToken.LOCAL, Access.OPERATE, Claims.UNLIMITED);
 
@@ -33,8 +33,8 @@ public record Caller(String name, Access access, Claims claims, CredentialRef cr
     }
 
     /**
-     * Returns whether the caller connected to a loopback address without a token. Such a caller may change nothing,
-     * whatever its {@link #access} is.
+     * Returns whether this is an anonymous caller on a loopback address. Such a caller is read-only, regardless of its
+     * access level.
      */
     public boolean isAnyLocalUser() {
         return equals(LOCAL);

@@ -7,9 +7,9 @@ import java.net.SocketAddress;
 import java.util.Arrays;
 
 /**
- * Limits the connections to the admin address. There are separate slots for local clients, remote clients, connections
- * that upload a body, connections that download metrics or status, and connections with a streaming response, so that
- * no group can evict another. Not thread-safe.
+ * Limits the connections to the admin server. There are five groups: local clients, remote clients, uploads, downloads
+ * of metrics or status, and streaming responses. Each group has its own limit, so it cannot evict another group's
+ * connections. Not thread-safe.
  */
 final class ConnectionLimits {
     /**
@@ -22,20 +22,20 @@ final class ConnectionLimits {
     /**
      * Maximum number of connections from this machine. Above the limit, a new connection evicts the oldest one.
      *
-     * <p>The limit must be well above 16, because the event loop accepts that many connections in one batch. During a
-     * flood, a connection could otherwise be evicted before its request has been read.
+     * <p>The event loop accepts up to 16 connections at a time. The limit must be much higher, or a flood could evict a
+     * connection before its request is read.
      */
     static final int MAX_LOCAL = 64;
     /**
-     * Maximum number of connections that are downloading metrics or status. Each response stays in memory until it is
-     * delivered, which totals about 16 MiB with 1,000 applications. Above the limit, the client that has been stalled
-     * the longest is disconnected.
+     * Maximum number of connections that are downloading metrics or status. Above the limit, the client that has been
+     * stalled the longest is disconnected. Each download holds its response in memory, about 1 MiB for 1,000
+     * applications.
      */
     static final int MAX_SENDING = 16;
 
     /**
-     * Maximum number of connections that are uploading a request body. Together they use up to {@value #MAX_RECEIVING}
-     * times {@link AdminConnection#MAX_BODY_BYTES}.
+     * Maximum number of connections that are uploading a request body. Each may buffer up to {@link
+     * AdminConnection#MAX_BODY_BYTES} bytes.
      */
     static final int MAX_RECEIVING = 16;
 
@@ -45,9 +45,7 @@ final class ConnectionLimits {
      */
     static final int MAX_STREAMING = 32;
 
-    /**
-     * Maximum number of streaming responses for one client, so that it cannot evict the streams of all other clients.
-     */
+    /** Maximum number of streaming responses per client. Keeps one client from crowding out the others. */
     static final int MAX_STREAMING_PER_SOURCE = 16;
 
     /** IPv6 clients are grouped by /64 prefix, because providers give each customer at least a /64 network. */
@@ -77,7 +75,8 @@ final class ConnectionLimits {
     }
 
     /**
-     * Returns the key under which a client is counted, grouping IPv6 addresses by their first {@code ipv6Bytes} bytes.
+     * Returns a key that identifies a client for per-client limits. For IPv6, only the first {@code ipv6Bytes} bytes of
+     * the address count.
      */
     static Object network(InetAddress client, int ipv6Bytes) {
         if (client.isLoopbackAddress()) {

@@ -8,11 +8,10 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * A limited number of slots for connections. New connections are never refused: if all slots are taken, a new
- * connection replaces the oldest one. So a client that sends its request at once is served, however many others hold
- * connections open. Not thread-safe.
+ * Limits the number of open connections. At the limit, an old connection is evicted to make room for the new one. Idle
+ * connections therefore cannot lock out a client that sends its request promptly. Not thread-safe.
  *
- * @param <C> a connection
+ * @param <C> the connection type
  */
 final class ConnectionSlots<C> {
     private final int inAll;
@@ -34,8 +33,8 @@ final class ConnectionSlots<C> {
     }
 
     /**
-     * Adds a connection. If its source is at the per-source limit, that source's oldest connection is evicted.
-     * Otherwise, if all slots are taken, the source with the most connections loses its oldest one.
+     * Adds a connection, evicting another if a limit has been reached. At the per-source limit, the oldest connection
+     * from the same source is evicted. At the total limit, the oldest connection from the busiest source is evicted.
      *
      * @return the evicted connection, if any
      */

@@ -11,17 +11,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Rate-limits failed authentication attempts per client address, allowing a burst of {@value #BURST} and then one
- * attempt every 6 seconds. Each address has a token bucket, stored as the time at which it will be full again (the
- * generic cell rate algorithm, ITU-T I.371). Not thread-safe.
+ * Rate-limits failed logins. Each client address may fail {@value #BURST} times in a row, and after that once every 6
+ * seconds. Not thread-safe.
+ *
+ * <p>Uses the generic cell rate algorithm (ITU-T I.371), which stores only one timestamp per address.
  */
 final class FailedLoginLimiter {
     static final int BURST = 10;
     static final Duration INTERVAL = Duration.ofSeconds(6);
-    /**
-     * Maximum number of tracked addresses, which use about 200 bytes each. Above the limit, the address that failed
-     * least recently is evicted.
-     */
+    /** Maximum number of client addresses to track, at about 200 bytes each. Addresses are evicted in LRU order. */
     static final int MAX_SOURCES = 1024;
     /**
      * IPv6 clients are grouped by /48 prefix, because anyone can get such a network for free and use all of its

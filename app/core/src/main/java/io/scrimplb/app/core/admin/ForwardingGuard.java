@@ -16,8 +16,8 @@ final class ForwardingGuard {
             Set.of("forwarded", "via", "cdn-loop", "x-real-ip", "x-client-ip", "true-client-ip", "cf-connecting-ip");
 
     /**
-     * Matches the names that a load balancer adds to the {@code CDN-Loop} header of every request. No setting can
-     * remove these names.
+     * Matches Scrimp's entry in the {@code CDN-Loop} header. Load balancers add this entry to every request, and it
+     * cannot be turned off.
      */
     private static final Pattern LOAD_BALANCER = Pattern.compile("(?:^|,)\\s*scrimp(?:-child)?\\s*(?:,|$)");
 
@@ -31,8 +31,8 @@ final class ForwardingGuard {
     }
 
     /**
-     * Returns whether the request came from a local or remote load balancer that is using this admin address as an
-     * endpoint.
+     * Returns whether a Scrimp load balancer has forwarded the request. This happens if an application points at the
+     * admin address.
      */
     static boolean isFromLoadBalancer(HttpHeaders headers) {
         return headers.getAll("cdn-loop").stream()

@@ -7,10 +7,11 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * Protects a loopback admin address against DNS rebinding. In that attack, a web page points its own host name at
- * 127.0.0.1, so that the browser lets it read responses from there. The browser still sends the page's host name in
- * {@code Host}, so this guard allows only loopback names and the configured name. Requests without {@code Host} do not
- * come from browsers and are also allowed.
+ * Protects a loopback admin address against DNS rebinding. An attacker's web page can make its own host name resolve to
+ * 127.0.0.1, and then read the admin API through the browser.
+ *
+ * <p>Such requests still carry the attacker's name in {@code Host}, so this guard allows only loopback names and the
+ * configured name. Requests without {@code Host} are allowed too, because they do not come from browsers.
  */
 final class HostGuard {
     private static final Pattern LOOPBACK_V4 = Pattern.compile("127(\\.\\d{1,3}){3}");

@@ -7,9 +7,9 @@ import java.util.Locale;
 import java.util.Set;
 
 /**
- * Protects against cross-site request forgery. A browser lets a page from another site send a POST to a loopback
- * address, but it reports the request's origin in {@code Sec-Fetch-Site} (W3C Fetch Metadata) or at least in {@code
- * Origin} (RFC 6454). Requests with neither header do not come from browsers.
+ * Protects against cross-site request forgery. Any web page can make a browser send a POST to a loopback address. Such
+ * requests are recognized by their {@code Sec-Fetch-Site} or {@code Origin} header (RFC 6454). A request with neither
+ * header is not from a browser.
  */
 final class OriginGuard {
     private static final Set<String> OWN = Set.of("same-origin", "none");
@@ -17,9 +17,8 @@ final class OriginGuard {
     private OriginGuard() {}
 
     /**
-     * Returns whether a read-only request is allowed. A request from another site is allowed only if it opens a
-     * top-level page, as a link does. That site's scripts and frames are blocked: although they could not read the
-     * response, they could keep the server busy.
+     * Returns whether a read-only request is allowed. Following a link from another site is allowed. All other
+     * cross-site requests, such as those from scripts and frames, are blocked because they could keep the server busy.
      */
     static boolean admitsRead(HttpHeaders headers) {
         List<String> relation = headers.getAll("Sec-Fetch-Site");

@@ -59,8 +59,8 @@ public final class Reply implements HandlerResult {
     /**
      * Creates a JSON response.
      *
-     * <p>Declaring {@code body} as {@code Record} would slow down startup, because the bytecode verifier would load
-     * every record class that callers pass.
+     * <p>The parameter type is {@code Object} to speed up startup. With a narrower type, the bytecode verifier would
+     * load the class of every argument.
      *
      * @param body a record or a {@code JsonNode}
      */

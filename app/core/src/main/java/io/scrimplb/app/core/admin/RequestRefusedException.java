@@ -3,8 +3,9 @@ package io.scrimplb.app.core.admin;
 import java.io.IOException;
 
 /**
- * Ends a request with an error response. A {@link Resource.Handler} may throw it, but a {@link Resource.LateHandler} has to return the
- * response instead. It has no stack trace, because clients can cause it at will.
+ * Thrown by a {@link Resource.Handler} to end a request with an error response. A {@link Resource.LateHandler} must
+ * return the error response instead of throwing. No stack trace is recorded, because clients can trigger this exception
+ * at will.
  */
 public final class RequestRefusedException extends IOException {
     private static final long serialVersionUID = 1;

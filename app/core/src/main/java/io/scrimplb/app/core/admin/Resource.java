@@ -48,14 +48,14 @@ public record Resource(String method, String path, Access access, Handler handle
     }
 
     /**
-     * Path of the resource that tells a client who it is logged in as. A client without a valid token may call it too,
-     * and is treated as anonymous.
+     * The path of the resource that returns the caller's identity. A caller without a valid token is treated as
+     * anonymous rather than rejected.
      */
     public static final String SESSION = "/api/v1/session";
 
     /**
-     * Path of the login resource on the console's domain. A request reaches this resource only after the user has been
-     * authenticated. No other resource receives all request headers.
+     * The login path on the console's domain. Only authenticated requests reach this resource. Unlike other resources,
+     * it can see all request headers.
      */
     public static final String LOGIN = "/login";
 }

@@ -22,11 +22,7 @@ final class ResourceTable {
                 .toList();
     }
 
-    /**
-     * An entry of the table.
-     *
-     * <p>The components {@code method}, {@code path} and {@code access} have the same meaning as in {@link Resource}.
-     */
+    /** An admin URL and its handler. See {@link Resource} for the meaning of the first three components. */
     record Page(String method, String path, Access access, Responder responder) {}
 
     /** Handles a request. It is called on the event loop and must not block. */
@@ -41,10 +37,10 @@ final class ResourceTable {
     record Match(Page page, Map<String, String> variables) {}
 
     /**
-     * Finds the page for a request. If several pages match, the page with the fewest path variables wins.
+     * Finds the page for a request. If several pages match, prefers the page with the fewest path variables.
      *
      * @param method the HTTP method; HEAD is treated as GET
-     * @param path the path as the client sent it, without the query; must be a valid URI path
+     * @param path a valid URI path, still percent-encoded and without the query
      */
     Optional<Match> find(String method, String path) {
         String wanted = method.equals("HEAD") ? "GET" : method;

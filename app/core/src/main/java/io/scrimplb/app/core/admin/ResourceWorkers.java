@@ -11,13 +11,13 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Two thread pools for admin API handlers, which may block for several seconds. Thread-safe.
+ * Two thread pools that run admin API handlers. A handler may block for several seconds. Thread-safe.
  *
- * <p>One pool is reserved for operators, so that nobody can starve them. All other clients share the second pool, and
- * none of them may occupy all its threads.
+ * <p>The first pool is reserved for operators, so that other clients cannot lock them out. All other clients share the
+ * second pool, where no single client may occupy every thread.
  *
- * <p>Excess requests wait in a queue, because bursts are normal: many servers may announce an application at once with
- * the same token.
+ * <p>Excess requests wait in a queue, because bursts are normal. For example, many servers may use the same token to
+ * announce an application at once.
  */
 final class ResourceWorkers implements AutoCloseable {
     /** Number of threads in each of the two pools. */
@@ -27,12 +27,11 @@ final class ResourceWorkers implements AutoCloseable {
      * connection and a head of up to 16 KiB.
      */
     static final int MAX_REQUESTS = 400;
-    /** Maximum number of queued and running requests per caller name, for callers other than operators. */
+    /** Maximum number of queued and running requests per caller. Operators are exempt. */
     static final int MAX_PER_NAME = MAX_REQUESTS / 2;
     /**
-     * A client with fewer pending requests than this is admitted even if the pool is full, up to twice the pool's
-     * normal capacity. Otherwise, two busy clients could fill the pool and lock out a third that sends a single
-     * request.
+     * Each client may have a few pending requests even when the pool is full, so that busy clients cannot lock it out.
+     * Despite this allowance, the pool never exceeds twice its normal capacity.
      */
     static final int FEW = 8;
     /** Maximum number of threads per caller name, for callers other than operators. */
@@ -141,8 +140,8 @@ final class ResourceWorkers implements AutoCloseable {
             client.bodyBytes -= task.bodyBytes;
             Task next = client.waiting.poll();
             if (next != null) {
-                // Put this client's next task at the end of the executor's queue, so that clients take turns. Bypass
-                // execute(), which might start another thread although this one is about to become free.
+                // Queue the client's next task behind other clients' tasks. Bypass execute(), which might start another
+                // thread even though this thread is about to be free.
                 threads.getQueue().add(() -> run(name, client, next));
                 return;
             }

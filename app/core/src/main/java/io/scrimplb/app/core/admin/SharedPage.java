@@ -7,9 +7,8 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * A page that is expensive to generate, such as the metrics. It is generated once for all waiting clients, so many
- * concurrent requests cost little more than one. A client never receives a page whose generation started before its
- * request. Thread-safe.
+ * A page that is expensive to generate, such as the metrics. All waiting clients share one generated copy. A request
+ * that arrives during generation waits for the next copy, so the data is never older than the request. Thread-safe.
  */
 final class SharedPage implements HandlerResult.Later {
     /** Maximum number of waiting clients. Additional clients get an error. */

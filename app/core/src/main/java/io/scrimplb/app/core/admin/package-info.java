@@ -1,13 +1,13 @@
 /**
- * The HTTP server for the admin address. The entry point is {@link AdminServer}. Other packages supply the content as
- * {@link Resource}s and as the {@linkplain AdminSources standard pages} of every process; this package does not depend
- * on them.
+ * The admin HTTP server. The entry point is {@link AdminServer}. Other packages supply the content, through {@link
+ * Resource} and {@link AdminSources}.
  *
- * <p>The server is meant for operators and their tools, not for the public. By default it listens on the loopback
- * address. Any other address requires a token, as does every change that is not made through the Unix socket. {@link
- * AdminHandler} checks each request using {@link Authentication}, {@link HostGuard} and {@link OriginGuard}. {@link
- * ConnectionLimits} and {@link ResourceWorkers} keep the server available when clients hold connections open or send
- * many requests.
+ * <p>The server is meant for operators and their tools. By default it listens on the loopback address, where reading
+ * needs no token. On any other address, a token is required. Changes always require a token, except through the Unix
+ * socket.
+ *
+ * <p>{@link AdminHandler} checks each request using {@link Authentication}, {@link HostGuard} and {@link OriginGuard}.
+ * {@link ConnectionLimits} and {@link ResourceWorkers} protect against overload.
  */
 @NullMarked
 package io.scrimplb.app.core.admin;

@@ -51,11 +51,11 @@ final class ConfigChanges {
     }
 
     /**
-     * Returns the id of the revision that must still be current when a change is saved. If somebody else has edited the
-     * document by then, the store rejects the change instead of overwriting that edit.
+     * Returns the expected revision ID for optimistic locking. The store rejects the save if the document has been
+     * edited since that revision.
      *
-     * @param read the revision from which the new content was derived, if any
-     * @throws StoreException if {@code If-Match} requires a different revision
+     * @param read the revision on which the change is based, if any
+     * @throws StoreException if {@code If-Match} names a different revision
      */
     Optional<String> basis(AdminRequest request, DocumentKey key, Optional<Revision> read) throws StoreException {
         check(expected(request, key), key, read);
@@ -92,7 +92,7 @@ final class ConfigChanges {
     }
 
     /**
-     * Saves or previews a change that results from a patch.
+     * Saves or previews a patch to a configuration document.
      *
      * @param patched see {@link Edit#patched}
      */
@@ -119,8 +119,8 @@ final class ConfigChanges {
                 ? Optional.of(dryRun(before, candidate, key, effects))
                 : Confirmation.refusal(request, effects);
         if (unsaved.isPresent()) {
-            // This change will not be saved, so the store never checks it. Run the same checks here, so that the caller
-            // gets the same errors as for a real change.
+            // A preview is not saved, so the store does not validate it. Run the same checks here, so that a preview
+            // reports the same errors as a real change.
             check(
                     expected,
                     key,

@@ -63,8 +63,8 @@ public final class ConfigResources {
         return List.of(
                 new Resource("GET", ALL, Access.READ, request -> list(request)),
                 resource("GET", ONE + "/revisions", Access.READ, this::revisions),
-                // Reading a document requires operator access, because documents can contain secrets, such as header
-                // values for an application. /api/v1/effective-config shows the settings with secrets masked.
+                // Documents can contain secrets, so even reading them requires operator access. Other users can see
+                // masked settings at /api/v1/effective-config.
                 operate("GET", ONE, this::read),
                 operate("GET", ONE + "/revisions/{revision}", this::revision),
                 operate("GET", ONE + "/conflicts", this::conflicts),
@@ -200,8 +200,8 @@ public final class ConfigResources {
     }
 
     private Optional<Revision> known(DocumentKey key, String id) {
-        // A conflicting revision can appear in both lists. Prefer the copy in conflicts(), because it shows what the
-        // document would contain if the user accepted that revision.
+        // A revision can be in both lists. Prefer the version in conflicts(), which shows the document as it would be
+        // after accepting the revision.
         return Stream.concat(document(key).conflicts().stream(), store.history(key).stream())
                 .filter(revision -> revision.id().equals(id))
                 .findFirst();

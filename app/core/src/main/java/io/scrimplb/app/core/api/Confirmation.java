@@ -23,7 +23,8 @@ public final class Confirmation {
     /**
      * The part of a response that tells the user what a change does.
      *
-     * @param effects one line for each consequence, including the harmful ones that {@code takesAway} repeats
+     * @param effects all consequences, one per line
+     * @param takesAway the harmful consequences, which also appear in {@code effects}
      */
     public record Report(
             List<String> effects,
@@ -37,7 +38,7 @@ public final class Confirmation {
     /**
      * The response to a dry run.
      *
-     * @param replaces the definition of an application that the change would replace
+     * @param replaces the existing application definition that would be overwritten, if any
      */
     public record Preview(String message, @JsonUnwrapped Report effects, Optional<String> replaces) {}
 

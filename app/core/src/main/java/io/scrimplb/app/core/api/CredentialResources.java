@@ -155,8 +155,8 @@ public final class CredentialResources {
     }
 
     /**
-     * Creates an invitation for a new machine. A caller that has only an API token is refused. Such a caller could
-     * otherwise redeem the invitation, obtain the cluster secret, and keep access after the token has expired.
+     * Creates an invitation for a new machine. Callers with only an API token are refused. An invitation could give
+     * them the cluster secret, which would outlast their token.
      */
     private CompletableFuture<Reply> invite(Caller caller, JsonNode body) {
         if (!caller.ownsProcess()) {

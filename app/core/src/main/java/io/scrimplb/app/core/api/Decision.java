@@ -3,8 +3,8 @@ package io.scrimplb.app.core.api;
 import java.util.List;
 
 /**
- * The part of a response that describes what an operator's action has changed, or would change in a dry run.
+ * Describes the outcome of an operator's action in an API response. For a dry run, describes what would happen.
  *
- * @param effects one line for each consequence, such as that an application has no endpoint left
+ * @param effects one line per consequence, for example an application losing its last endpoint
  */
 public record Decision(String message, List<String> effects) {}

@@ -24,12 +24,11 @@ final class FilterRemovalGuard {
     private FilterRemovalGuard() {}
 
     /**
-     * Checks a change to a document. Setting {@code filters} to null or an empty list counts as explicitly removing all
-     * filters.
+     * Rejects a change that would remove a protective filter by accident. Setting {@code filters} to null or an empty
+     * list counts as deliberate.
      *
      * @param sent the request body
-     * @throws StoreException if the change drops a filter that protects the application, and the request does not ask
-     *     for its removal
+     * @throws StoreException if the change drops a protective filter without explicitly asking to
      */
     static void check(AdminRequest request, JsonNode sent, JsonNode before, JsonNode after) throws StoreException {
         for (Map.Entry<String, JsonNode> setting : before.properties()) {
@@ -57,9 +56,9 @@ final class FilterRemovalGuard {
         if (!replacedHeaders(after).containsAll(replacedHeaders(before))) {
             dropped.add(HEADERS);
         }
-        // A request confirms the removal of a filter by naming it in "remove-filters", in the body or in the query.
-        // Names that the stored document already had in that list are no confirmation: they are there to turn off
-        // inherited filters.
+        // A request confirms the removal of a filter by listing it under "remove-filters", in the query or the body.
+        // But "remove-filters" is also an ordinary setting, so the body may just repeat the stored value. Count only
+        // the names that the body adds.
         List<String> named = new ArrayList<>(texts(sent.path(PARAMETER)));
         named.removeAll(texts(before.path(PARAMETER)));
         named.addAll(List.of(request.parameter(PARAMETER).orElse("").split(",", -1)));
@@ -79,7 +78,8 @@ final class FilterRemovalGuard {
     }
 
     /**
-     * Returns the request headers that the document's filters set or remove, and that clients therefore cannot supply.
+     * Returns the names of the request headers that are overwritten or removed by filters in {@code document}. Clients
+     * cannot forge these headers.
      */
     private static Set<String> replacedHeaders(JsonNode document) {
         Set<String> names = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);

@@ -13,15 +13,15 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Temporarily changes the level of this program's own loggers. Library loggers are not affected, because Netty's would
- * log client data. Thread-safe.
+ * Temporarily changes Scrimp's log level. Libraries keep their level, because Netty would otherwise log client data.
+ * Thread-safe.
  *
- * <p>SLF4J has no API for setting levels, so this class sets the fields of slf4j-simple by reflection.
+ * <p>SLF4J has no API for setting levels, so this class modifies slf4j-simple by reflection.
  */
 public final class LogLevel {
     /**
-     * Prefix of the system properties from which slf4j-simple reads the level of a new logger. Setting such a property
-     * extends the override to loggers that do not exist yet.
+     * The prefix of slf4j-simple's log level properties. We set such a property so that loggers created later also use
+     * the new level.
      */
     private static final String PROPERTY = "org.slf4j.simpleLogger.log.";
 
@@ -63,7 +63,7 @@ public final class LogLevel {
      * Overrides the log level temporarily.
      *
      * @param time how long the override lasts; must be positive
-     * @return false if a different logging implementation is in use, as in the tests of other programs
+     * @return false if the logging library is not slf4j-simple, which can happen when Scrimp is embedded
      */
     public synchronized boolean set(Level level, Duration time) {
         Instant over = Instant.now().plus(time);
@@ -71,8 +71,8 @@ public final class LogLevel {
             for (Logger logger : loggers().values()) {
                 if (logger.getName().startsWith(OWN)) {
                     Field field = level(logger);
-                    // Remember the original level so that it can be restored. Skip this during an override, when the
-                    // logger has only a temporary level.
+                    // Save the original level for later restoration. If an override is already active, the current
+                    // level is not the original.
                     if (end.isEmpty()) {
                         before.putIfAbsent(logger, field.getInt(logger));
                     }

@@ -8,14 +8,14 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A machine of the cluster, as {@code /api/v1/machines} and {@code scrimp members} show it.
+ * A machine in the output of {@code /api/v1/machines} and {@code scrimp members}.
  *
- * @param label the name to show to people
- * @param id the credential by which it is revoked; empty if that is not known
+ * @param label the display name
+ * @param id the credential ID, used to revoke access; empty if unknown
  * @param state {@link #UP}, {@link #OLD_SECRET} or {@link #AWAY}
- * @param service whether an operator has taken it out of service
- * @param shownWith for a backend on the machine of a load balancer, the member name of that load balancer
- * @param lastSeen when it left the cluster, if it is away
+ * @param service the service state set by an operator
+ * @param shownWith if this is a backend, the name of the load balancer on the same machine
+ * @param lastSeen the departure time of an absent machine
  */
 public record MachineEntry(
         String name,

@@ -30,7 +30,10 @@ public final class ProcessResources {
     private static final Key<Level> LEVEL = Key.of(
                     "level", ScalarTypes.choice("level", Level.class), "Lowest level that is logged.")
             .mandatory();
-    /** How long a changed log level lasts. It always expires, because forgotten debug logging can fill the disk. */
+    /**
+     * The duration of a log level change. Changes are always temporary, because debug logging can fill the disk if left
+     * on.
+     */
     private static final Key<Duration> TIME = Key.of(
                     "for",
                     ScalarTypes.duration(Duration.ofSeconds(1), Duration.ofDays(1)),

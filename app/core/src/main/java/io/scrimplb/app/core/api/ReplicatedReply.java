@@ -8,10 +8,10 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The part of a response that reports which load balancers have stored a change.
+ * The replication status of a change, as included in API responses.
  *
  * @param provisional whether too few load balancers have stored the change
- * @param missing the load balancers that have not stored the change, each with the reason
+ * @param missing the load balancers that have not stored the change, as a map from name to reason
  */
 public record ReplicatedReply(String message, boolean provisional, List<String> savedOn, Map<String, String> missing) {
     /**

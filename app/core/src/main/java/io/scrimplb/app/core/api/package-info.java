@@ -1,4 +1,7 @@
-/** The resources of the admin API for the shared configuration, credentials and the process, and the replies that all resources share. */
+/**
+ * Admin API resources for managing the shared configuration, credentials and the process. Also contains reply types
+ * common to all resources.
+ */
 @NullMarked
 package io.scrimplb.app.core.api;
 

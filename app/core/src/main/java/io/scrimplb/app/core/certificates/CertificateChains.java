@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * Stateless.
  */
 public final class CertificateChains {
-    /** Clients refuse chains longer than about ten. */
+    /** The maximum number of certificates in a chain. This is generous, since clients accept only about ten. */
     private static final int MAX_CHAIN = 20;
 
     private CertificateChains() {}

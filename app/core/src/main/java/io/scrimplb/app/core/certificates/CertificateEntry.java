@@ -5,14 +5,13 @@ import io.scrimplb.proxy.spec.CertificateSpec;
 import java.util.Optional;
 
 /**
- * An entry in the {@link CertificateRegistry}, for a certificate that is either available or needed but missing.
+ * An entry in the {@link CertificateRegistry}. An entry can also represent a missing certificate.
  *
- * @param name the file path or host name shown in the status, metrics and log. It is unique within the certificate's
- *     source and has at most {@value #MAX_NAME_CHARACTERS} characters of visible ASCII
- * @param certificate the certificate presented to clients; empty if it is missing. If replacing it failed, this is the
- *     old certificate
- * @param problem what an operator should fix; must not contain secrets. Expiry need not be reported here, because the
- *     registry detects it
+ * @param name a file path or host name, for display. Must be unique within its source, and at most {@value
+ *     #MAX_NAME_CHARACTERS} visible ASCII characters
+ * @param certificate the certificate presented to clients, or empty if it is missing. After a failed update, this is
+ *     the old certificate
+ * @param problem what an operator should fix; must not contain secrets. The registry detects expiry by itself
  */
 public record CertificateEntry(String name, Optional<CertificateSpec> certificate, Optional<Problem> problem) {
     static final int MAX_NAME_CHARACTERS = 512;

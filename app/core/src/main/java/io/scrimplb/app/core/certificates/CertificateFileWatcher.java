@@ -77,7 +77,7 @@ public final class CertificateFileWatcher implements AutoCloseable {
         logDates();
     }
 
-    /** Logs each problem with a certificate's validity period once. */
+    /** Warns about problems with certificate dates, such as an upcoming expiry. Each warning is logged only once. */
     private void logDates() {
         Set<String> now = new HashSet<>();
         for (CertificateStatus status : registry.status()) {
@@ -110,7 +110,10 @@ public final class CertificateFileWatcher implements AutoCloseable {
          * handled twice. Null before the first poll.
          */
         private @Nullable String judged;
-        /** Fingerprint of content that was unusable at the last poll but may have been only partly written. */
+        /**
+         * The fingerprint of the files if they failed to load at the last poll. The failure has not been reported yet,
+         * because a write may have been in progress.
+         */
         private @Nullable String doubtful;
 
         private @Nullable CertificateSpec inUse;
@@ -158,8 +161,8 @@ public final class CertificateFileWatcher implements AutoCloseable {
         private void broken(CertificateFileException cause, boolean atOnce) {
             String seen = String.valueOf(cause.getMessage());
             try {
-                // Files are reported as broken when two polls in a row see the same thing. Compare the content as well
-                // as the error, because a file that is still being written can give the same error twice.
+                // The file may be only partly written. Report the error only after two consecutive polls see the same
+                // error and the same content.
                 seen += CertificateFileContent.read(file).fingerprint();
             } catch (CertificateFileException unreadable) {
                 // The files are unreadable, so only the error message can be compared.

@@ -28,7 +28,7 @@ public final class CertificateNames {
                 }
             }
         } catch (CertificateParsingException unreadable) {
-            // Treat the certificate as covering no hosts, because clients could not parse its names either.
+            // If we cannot parse the host names, neither can clients. The certificate is useless for any host.
             return List.of();
         }
         return hosts;

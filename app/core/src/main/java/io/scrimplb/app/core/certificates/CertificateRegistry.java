@@ -25,7 +25,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class CertificateRegistry {
     /**
-     * Warn this long before a certificate expires. Automatic renewal comes earlier, after two thirds of the lifetime.
+     * The remaining lifetime at which the expiry warning begins. Automatic certificates are normally renewed before
+     * then.
      */
     static final Duration NEAR_END = Duration.ofDays(14);
     /** For short-lived certificates, the expiry warning starts when one fifth of the lifetime remains. */
@@ -36,7 +37,7 @@ public final class CertificateRegistry {
      * Validity period of the self-signed fallback certificate. It is never renewed, so it has to outlast the process.
      */
     private static final Duration SELF_SIGNED_LIFETIME = Duration.ofDays(3650);
-    /** The self-signed certificate is backdated by this much for clients whose clocks are behind. */
+    /** How far to backdate the self-signed certificate, in case a client's clock is slow. */
     private static final Duration SELF_SIGNED_BEFORE = Duration.ofDays(1);
 
     /**
@@ -59,8 +60,8 @@ public final class CertificateRegistry {
     }
 
     /**
-     * Sets the listener. It is called at once and after each change, in the order of the changes, on the thread that
-     * made the change. It must not block.
+     * Sets the listener and calls it immediately. Later changes are reported in order, each on the thread that made the
+     * change. The listener must not block.
      */
     public void listen(Consumer<TlsMaterial> newListener) {
         synchronized (lock) {
@@ -70,8 +71,8 @@ public final class CertificateRegistry {
     }
 
     /**
-     * Replaces all entries of a source, including the entries for missing certificates. As a side effect, certificates
-     * of any source that have expired since the last call move to the end of the preference order.
+     * Replaces all entries from one certificate source. Then sorts the certificates from all sources again, so that
+     * expired certificates come last.
      */
     public void replace(CertificateSource origin, List<CertificateEntry> now) {
         synchronized (lock) {

@@ -50,7 +50,10 @@ public record CertificateStatus(
         return Optional.of((expiry == null ? effect.about(name) : expiry).withCause(sourceProblem));
     }
 
-    /** Returns the {@link #fault}, or a notice if the certificate is still being ordered for the first time. */
+    /**
+     * Returns the certificate's problem, normally the same as {@link #fault}. If the certificate is still being ordered
+     * for the first time, returns just a notice.
+     */
     public Optional<Problem> problem() {
         return isBeingOrdered() ? Optional.ofNullable(sourceProblem) : fault();
     }

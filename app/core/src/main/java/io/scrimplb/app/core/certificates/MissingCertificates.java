@@ -14,9 +14,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Detects hosts that are served over TLS but not covered by any certificate file, which makes browsers reject the
- * connection. Nothing is reported if there are no certificate files at all, because self-signed and automatic
- * certificates are reported elsewhere. Thread-safe.
+ * Detects HTTPS hosts that no certificate file covers. Browsers refuse to connect to such hosts. Thread-safe.
+ *
+ * <p>The check runs only if there is at least one certificate file. Self-signed and automatic certificates are checked
+ * elsewhere.
  */
 public final class MissingCertificates {
     /** Maximum number of hosts listed in one message. */
@@ -28,7 +29,7 @@ public final class MissingCertificates {
     private final BooleanSupplier automatic;
     private final Clock clock;
     private Set<String> hosts = Set.of();
-    /** Maps each host without a certificate to the time when that was first detected. */
+    /** The hosts that lack a certificate, and when each was first noticed. */
     private Map<String, Instant> gaps = Map.of();
 
     /**

@@ -47,9 +47,9 @@ public final class Pem {
     }
 
     /**
-     * One block.
+     * The part of a PEM file from a BEGIN line to its END line.
      *
-     * @param label the text after BEGIN
+     * @param label the text after BEGIN, such as {@code CERTIFICATE}
      * @param encrypted whether the content is encrypted (RFC 1421, 4.6.1.1)
      * @param der the content; empty if it is encrypted
      */

@@ -179,8 +179,8 @@ public final class PrivateKeys {
             int length = der[at + 1] & 0xff;
             at += 2;
             if (length > 0x80) {
-                // Long form: the low bits give the number of length bytes (X.690, 8.1.3.5). No file is large enough to
-                // need four.
+                // In the long form, the low bits give the number of length bytes (X.690, 8.1.3.5). Three bytes are
+                // enough for any key file.
 
                 int bytes = length & 0x7f;
                 if (bytes > 3 || der.length - at < bytes) {

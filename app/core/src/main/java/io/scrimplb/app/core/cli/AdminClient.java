@@ -38,12 +38,14 @@ import jdk.net.ExtendedSocketOptions;
 /**
  * A client for the admin API of one process, over a Unix socket or TCP.
  *
- * <p>It implements HTTP/1.0 itself, because {@link BoundedHttpClient} does not support Unix sockets. That client also
- * needs half a second of CPU time to start, which is too much for a container health check that runs every few seconds.
+ * <p>This class has its own HTTP/1.0 implementation. {@link BoundedHttpClient} lacks Unix sockets, and its half-second
+ * startup is too costly for frequent container health checks.
  */
 public final class AdminClient {
 
-    /** Time limit for connecting and for the response. Container platforms give a health check a few seconds. */
+    /**
+     * The connect and response timeout. It is short because container health checks must finish within a few seconds.
+     */
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
     /** Maximum response size. The status of 1,000 applications takes about 1 MB. */
@@ -128,8 +130,8 @@ public final class AdminClient {
     }
 
     /**
-     * Creates a client for a local TCP address at which the process is presumed to listen. Any user could have bound
-     * that port, so the client verifies that the listening socket belongs to a trusted user.
+     * Creates a client for a guessed local admin address. Any local user could be listening there, so the client
+     * verifies that the socket belongs to a trusted user.
      */
     static AdminClient guessed(HostPort address, TrustedUsers trusted) {
         HostPort target = reachable(address);
@@ -176,7 +178,7 @@ public final class AdminClient {
     /** Returns the error message to show the user for an unsuccessful reply. */
     public String refusal(Reply reply) {
         if (reply.status() == HttpURLConnection.HTTP_CONFLICT) {
-            // Leave the process's address out of the message, because a conflict is a problem with the request.
+            // Omit the server's address from the message. A 409 is about the requested change, not about the server.
             return reply.text();
         }
         boolean withheld = reply.status() == HttpURLConnection.HTTP_UNAUTHORIZED && kind == Kind.GUESSED;
@@ -254,13 +256,13 @@ public final class AdminClient {
     }
 
     /**
-     * Returns a client for the Unix socket that a 401 response points to. A change that was refused over TCP can be
-     * retried there without a token.
+     * Returns a client for the Unix socket named in a 401 response. Requests on that socket need no token.
      *
-     * <p>The socket must belong to the process that answered. If {@code asked} is an SSH tunnel to another machine, for
-     * example, a retry on a local socket would change the wrong process. So this method checks that a trusted user
-     * listens at {@code asked}, and that the socket's process has this admin address. It returns empty if either check
-     * fails.
+     * <p>Returns empty if the socket might belong to a different process. For example, the 401 may have come from a
+     * remote machine through an SSH tunnel. Two checks guard against this: a trusted user must own the TCP port, and
+     * the process behind the socket must have the same admin address.
+     *
+     * @param asked the TCP address that sent the response
      */
     private Optional<AdminClient> socketNamedIn(byte[] response, InetSocketAddress asked) {
         String text = new String(response, StandardCharsets.ISO_8859_1);

@@ -32,8 +32,8 @@ public record CommandContext(
     }
 
     /**
-     * The logger name for configuration warnings. Log lines show only its last part. It starts with {@code io.scrimplb}
-     * so that the log level configured for this program applies.
+     * The logger for configuration warnings, shown as "Main" in the log. The name must start with {@code io.scrimplb}
+     * to inherit the configured log level.
      */
     private static final String LOGGER = "io.scrimplb.app.Main";
 

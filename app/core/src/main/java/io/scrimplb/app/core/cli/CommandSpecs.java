@@ -15,8 +15,8 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.TypeConversionException;
 
 /**
- * Describes commands to the command-line parser. Uses calls instead of annotations, because reading annotations would
- * take longer than the rest of a command's start.
+ * Defines commands for the command-line parser. The definitions are built in code, because reading annotations would
+ * more than double a command's startup time.
  */
 public final class CommandSpecs {
     private CommandSpecs() {}

@@ -6,12 +6,16 @@ import java.io.IOException;
 import java.util.Arrays;
 import java.util.Optional;
 
-/** Asks for a new password. A password is never an argument of a command, because other users and the shell's history would see it. */
+/**
+ * Prompts for a new password. Passwords are never accepted as arguments, because arguments are visible to other users
+ * and in the shell history.
+ */
 public record PasswordPrompt(CommandContext context) {
     /**
-     * Asks twice at a terminal, or else reads one line of the standard input. Returns the bcrypt hash.
+     * Reads a password and returns its bcrypt hash. At a terminal, the user must type the password twice. Otherwise,
+     * one line is read from standard input.
      *
-     * @throws CommandFailure if the password is empty or too long, or if the two entries differ
+     * @throws CommandFailure if the password is empty or too long, or if the confirmation does not match
      */
     public String hash(String prompt) throws IOException {
         byte[] password = password(prompt);

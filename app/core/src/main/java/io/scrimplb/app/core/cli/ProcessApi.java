@@ -27,7 +27,7 @@ public final class ProcessApi {
     private static final int NOT_FOUND = 404;
     /** Timeout for reads, which may involve querying other load balancers. */
     private static final Duration ANSWER = Duration.ofSeconds(5);
-    /** Timeout for changes, which wait for replication to the other load balancers. */
+    /** Timeout for API calls that make a change. Such a call waits for replication to the other load balancers. */
     private static final Duration CHANGE = Duration.ofSeconds(20);
 
     private final AdminClient client;
@@ -82,7 +82,7 @@ public final class ProcessApi {
         return change("PATCH", target, patch);
     }
 
-    /** Sends a POST request to a resource that only load balancers have, and returns the response. */
+    /** Sends a POST request and returns the response. The process must be a load balancer. */
     public JsonNode post(String target, JsonNode body) {
         return change("POST", target, body);
     }

@@ -23,15 +23,12 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * Finds the running processes to which a command should connect.
+ * Finds the running processes that a CLI command should connect to. It tries, in order:
  *
  * <ol>
- * <li>It looks for Unix sockets in the state directories, and selects among them by the command's admin address and
- * configuration file.
- * <li>If no socket matches, it uses the TCP address given by {@code --admin-address}. The token is sent only to this
- * address.
- * <li>Without that flag, it uses the configured or default TCP address, provided that a trusted user owns the listener.
- * This finds processes that have a different state directory or none.
+ * <li>Unix sockets in the state directories, matched by admin address and configuration file.
+ * <li>The TCP address in {@code --admin-address}. This is the only address that is sent the admin token.
+ * <li>If that flag is absent, the configured or default TCP address. Its listener must belong to a trusted user.
  * </ol>
  */
 public final class ProcessSearch {
@@ -48,9 +45,9 @@ public final class ProcessSearch {
     private static final Path PACKAGE_LOAD_BALANCER = Path.of("/var/lib/scrimplb");
 
     /**
-     * A matching process.
+     * A process that the search found.
      *
-     * @param description the details by which the user can select the process
+     * @param description helps the user tell several processes apart
      */
     private record Found(Role role, AdminClient client, String description) {}
 
@@ -129,15 +126,14 @@ public final class ProcessSearch {
                 one -> address.filter(one.socket()::hasAddress).isPresent();
         Predicate<Candidate> sameFile =
                 one -> file.filter(one.socket()::hasFile).isPresent();
-        // If the user named a configuration file, rule out backends that were started with a different file. Otherwise,
-        // a command meant for a stopped backend could drain a running one.
+        // If the user specified a configuration file, ignore backends that use a different file. Otherwise, if the
+        // intended backend is not running, the command could drain the wrong backend.
         boolean fileNamed =
                 file.filter(path -> !ConfigLoader.SEARCH_PATH.contains(path)).isPresent();
         Predicate<Candidate> otherBackend =
                 one -> fileNamed && one.role() == Role.BACKEND && one.socket().hasFile();
-        // Try these rules from the most to the least specific, and stop at the first that finds a process. The third
-        // compares only the configuration file, because the admin address in it may have been edited since the process
-        // started.
+        // Try these rules in order until one finds a process. The third rule matches by file alone, in case the user
+        // edited the admin address after starting the process.
         List<Predicate<Candidate>> rules = List.of(
                 sameAddress.and(sameFile),
                 sameAddress.and(one -> !admin.off() || isNamed() || !otherBackend.test(one)),
@@ -172,9 +168,8 @@ public final class ProcessSearch {
     }
 
     /**
-     * Returns whether the admin address was given on the command line. Only that counts as the user's explicit choice
-     * of whom to contact. An address from a file or environment variable merely configures where the process should
-     * listen.
+     * Returns whether the user chose a process by giving its admin address on the command line. An address in a file or
+     * environment variable does not count, because it only tells a process where to listen.
      */
     private boolean isNamed() {
         return loaded.values().stream()
@@ -196,7 +191,7 @@ public final class ProcessSearch {
         return found.stream().map(Found::client).toList();
     }
 
-    /** Returns clients for the load balancers found, or for the backends if there is no load balancer. */
+    /** Returns an admin client for each load balancer found. If none was found, returns one for each backend. */
     public List<AdminClient> ofFirstRole() {
         return firstRole().stream().map(Found::client).toList();
     }

@@ -59,8 +59,8 @@ public final class Terminal implements AutoCloseable {
         // Register the hook that restores the terminal before changing any modes, because a signal may end the process
         // at any time.
         Runtime.getRuntime().addShutdownHook(terminal.atExit);
-        // Read keys unbuffered and without echo. Ctrl-C still ends the process. Ctrl-Z is disabled because it would
-        // leave the shell without a cursor.
+        // Turn off line buffering and echo. Ctrl-C still works. Disable Ctrl-Z, which would return to the shell with
+        // the cursor still hidden.
         stty("-icanon", "-echo", "min", "1", "time", "0", "susp", "undef");
         out.print(ENTER);
         out.flush();
@@ -120,9 +120,9 @@ public final class Terminal implements AutoCloseable {
     }
 
     /**
-     * Waits for a key.
+     * Waits for a key press.
      *
-     * @return {@link #RESIZED} if the time is up or the size has changed
+     * @return the key, or {@link #RESIZED} if the wait timed out or the terminal was resized
      */
     public char key(long millis) throws InterruptedException {
         Character key = keys.poll(millis, TimeUnit.MILLISECONDS);

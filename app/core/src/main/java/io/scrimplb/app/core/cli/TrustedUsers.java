@@ -14,11 +14,11 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Decides which users' processes a CLI command may talk to, so that another local user cannot impersonate a load
+ * Checks who owns a process before the CLI talks to it. This stops other local users from impersonating a load
  * balancer.
  *
- * <p>It trusts the current user, root, and the owner of a state directory, who is normally the service account. Owning
- * a directory in a place like {@code /tmp} does not count, because anybody could have created it.
+ * <p>The trusted users are the current user, root, and the state directory's owner (normally the service account). A
+ * state directory in a world-writable location such as {@code /tmp} confers no trust.
  */
 record TrustedUsers(List<Path> stateDirectories) {
 
@@ -62,8 +62,8 @@ record TrustedUsers(List<Path> stateDirectories) {
     }
 
     /**
-     * Returns false if an untrusted user could have planted {@code path} or one of its parents. Anybody can create
-     * {@code /tmp/scrimp}, for example, so that directory passes only if root or the current user owns it.
+     * Returns false if an untrusted user could have created {@code path} or one of its parents. For example, {@code
+     * /tmp} is world-writable, so {@code /tmp/scrimp} must belong to root or the current user.
      */
     private static boolean isProtected(Path path) throws IOException {
         Path parent = path.getParent();

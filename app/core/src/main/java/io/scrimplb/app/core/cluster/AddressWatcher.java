@@ -23,8 +23,8 @@ public final class AddressWatcher implements AutoCloseable {
     private static final Duration INTERVAL = Duration.ofSeconds(1);
 
     /**
-     * Poll interval while this host's address is stable. A long interval does not delay detection: when the address
-     * disappears, the member's connections fail, and the member triggers an immediate check through {@link #checkSoon}.
+     * The poll interval while this host's address is stable. It can be long, because losing the address breaks
+     * connections, and that triggers {@link #checkSoon}.
      */
     private static final Duration CALM_INTERVAL = Duration.ofSeconds(10);
 
@@ -61,7 +61,7 @@ public final class AddressWatcher implements AutoCloseable {
         return new AddressWatcher(AdvertisedAddress.ofThisHost(first, search), needed, moved, true).start();
     }
 
-    /** Starts a watcher that reports no problem if other hosts cannot reach this host. */
+    /** Starts a watcher that only follows address changes. It never reports this host as unreachable. */
     static AddressWatcher quiet(AdvertisedAddress own, Consumer<InetAddress> moved) {
         return new AddressWatcher(own, () -> true, moved, false).start();
     }
@@ -76,7 +76,7 @@ public final class AddressWatcher implements AutoCloseable {
         worker.execute(this::check);
     }
 
-    /** Returns the reason why this host is unreachable for other hosts, or empty if it is reachable. */
+    /** Returns a problem if other hosts cannot reach this host. */
     public Optional<Problem> problem() {
         return Optional.ofNullable(problem);
     }

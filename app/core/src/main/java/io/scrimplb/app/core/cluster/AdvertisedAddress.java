@@ -8,14 +8,14 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * Chooses the address to advertise to other members as this host's addresses change. An address is kept as long as the
- * host has it, so a new VPN or container bridge has no effect. Not thread-safe.
+ * Chooses which of this host's addresses to advertise to other members. The choice normally changes only when the host
+ * loses the address, so adding a VPN or container bridge has no effect. Not thread-safe.
  */
 public final class AdvertisedAddress {
     /**
-     * How long to wait for the advertised address to come back after the host has lost it, as in a network restart.
-     * Only then is a second-rate replacement accepted, such as the address of a container bridge. An address on the
-     * default route is accepted at once.
+     * How long to wait for a lost address to come back, for example during a network restart. During the wait, a
+     * replacement address must be on the default route. After the wait, any usable address is accepted, even a
+     * container bridge's address.
      */
     static final Duration PATIENCE = Duration.ofSeconds(10);
 
@@ -23,7 +23,9 @@ public final class AdvertisedAddress {
     private final Predicate<InetAddress> onDefaultRoute;
     private final Supplier<Optional<InetAddress>> search;
     private InetAddress current;
-    /** Whether the search for a better address is over, because the current one was found on the default route. */
+    /**
+     * Whether the search for a better address is over. The search ends once the default route uses the current address.
+     */
     private boolean settled;
     /** The time at which the current address disappeared from the host, or 0 while it is present. */
     private long goneNanos;
@@ -31,10 +33,10 @@ public final class AdvertisedAddress {
     /**
      * Creates an instance.
      *
-     * @param first the currently advertised address
-     * @param usable tests whether an address belongs to this host and may be reachable from other hosts
-     * @param onDefaultRoute tests whether the default route uses an address
-     * @param search finds an address by the configured method
+     * @param first the initial address
+     * @param usable tests whether an address is local and potentially reachable from other hosts
+     * @param onDefaultRoute tests whether an address is the source address of the default route
+     * @param search looks up a new address with the configured resolver
      */
     AdvertisedAddress(
             InetAddress first,
@@ -57,7 +59,10 @@ public final class AdvertisedAddress {
         return current;
     }
 
-    /** Returns whether the address was present at the last check and no better address is expected. */
+    /**
+     * Returns whether the advertised address is stable: this host still has it, and there is no need to look for a
+     * better address.
+     */
     boolean isSettled() {
         return settled && goneNanos == 0;
     }

@@ -36,21 +36,20 @@ public record ClusterAddress(
     private static final String EVERY_IPV4 = "0.0.0.0";
     private static final String EVERY_IPV6 = "::";
     /**
-     * The values of the resolver setting that take this host's address from its network interfaces. Values of the form
-     * {@code interface:NAME} do so too, and are checked separately.
+     * The resolvers that read the address from this host's network interfaces. The {@code interface:NAME} resolver is
+     * matched separately, by its prefix.
      */
     private static final Set<String> OF_INTERFACES = Set.of("auto", "ipv4", "ipv6");
 
     /**
-     * Determines the addresses from the configuration. A member that binds all addresses advertises {@code
-     * advertise-address}, or otherwise the result of the resolver. Resolvers such as {@code ec2} may block for several
-     * seconds.
+     * Determines the addresses to bind and to advertise. May block for several seconds with a resolver such as {@code
+     * ec2}. The resolver is used only if the member binds all addresses and {@code advertise-address} is not set.
      */
     public static ClusterAddress of(LoadedConfig loaded, Role role) throws StartException {
         return of(loaded.config().cluster(), loaded.config().seedSource().resolver(), role);
     }
 
-    /** Determines the addresses for the given cluster, such as the cluster of the parent load balancers. */
+    /** Determines the bind address and the advertised address from the given cluster settings. */
     public static ClusterAddress of(ClusterConfig config, String resolver, Role role) throws StartException {
         InetAddress configured = config.bindAddress().orElse(null);
         InetAddress advertise = config.advertiseAddress().orElse(null);
@@ -68,14 +67,17 @@ public record ClusterAddress(
     }
 
     /**
-     * Returns a function that looks up the address to advertise after this host's addresses have changed. Returns empty
-     * if the address is configured explicitly or does not come from a network interface.
+     * Returns a function that recomputes the advertised address after a network change. Returns empty unless the
+     * address is detected automatically from the network interfaces.
      */
     public static Optional<Supplier<Optional<InetAddress>>> search(ScrimpConfig whole) {
         return search(whole.cluster(), whole.seedSource().resolver());
     }
 
-    /** Like {@link #search(ScrimpConfig)}, for the given cluster and resolver. */
+    /**
+     * Returns a function that finds the address to advertise in the given cluster. See {@link #search(ScrimpConfig)}
+     * for details.
+     */
     public static Optional<Supplier<Optional<InetAddress>>> search(ClusterConfig config, String resolver) {
         InetAddress configured = config.bindAddress().orElse(null);
         if (config.advertiseAddress().isPresent() || (configured != null && !configured.isAnyLocalAddress())) {
@@ -97,8 +99,8 @@ public record ClusterAddress(
     }
 
     /**
-     * Returns {@code address} as the text that a backend announces to the load balancers. Returns null if the backend's
-     * join token forbids that address. The load balancers then use the address from which the backend connects.
+     * Formats an address for a backend's announcement. Returns null if the backend's join token does not allow the
+     * address. In that case, load balancers use the source address of the backend's connection.
      */
     public static @Nullable String announced(ClusterConfig config, InetAddress address) {
         Claims claims = ClusterSetup.claims(config);
@@ -106,8 +108,8 @@ public record ClusterAddress(
     }
 
     /**
-     * Returns whether the cluster has load balancers on other hosts. If all of them are local, as on an offline laptop,
-     * a backend does not need to look for an address that other hosts can reach.
+     * Returns whether any load balancer runs on another host. If none does, a backend needs no externally reachable
+     * address.
      */
     static boolean seesOtherHosts(ClusterView view) {
         return view.members().stream()
@@ -124,10 +126,7 @@ public record ClusterAddress(
         return new InetSocketAddress(bind, port == 0 ? reached.getPort() : port);
     }
 
-    /**
-     * Returns the IPv4 wildcard address, or the IPv6 wildcard if the advertised address is IPv6, because an IPv4 socket
-     * could not accept those connections.
-     */
+    /** Returns the wildcard address of the same IP family as the advertised address. Defaults to IPv4. */
     private static InetAddress everyAddressLike(@Nullable InetAddress advertised) {
         try {
             return InetAddress.getByName(advertised instanceof Inet6Address ? EVERY_IPV6 : EVERY_IPV4);
@@ -139,8 +138,8 @@ public record ClusterAddress(
     private static InetAddress resolve(String resolver, Role role) throws StartException {
         try {
             InetAddress found = AddressResolver.parse(resolver).resolve();
-            // Warn if a load balancer found only a loopback address. A backend needs no warning here, because it
-            // reports a problem while it waits for a network address.
+            // Only load balancers warn about a loopback address here. Backends report the missing network address
+            // elsewhere.
             if (found.isLoopbackAddress() && role == Role.LOAD_BALANCER) {
                 log.warn(
                         "the resolver {} finds only {}, so members on other machines cannot reach this"

@@ -41,7 +41,7 @@ public final class ClusterBootstrap {
     private static final Logger log = LoggerFactory.getLogger(ClusterBootstrap.class);
     private static final Backoff RETRY = Backoff.ofMillis(500, 10_000);
 
-    /** How long a backend waits for a load balancer that was started on this machine at the same time. */
+    /** How long a backend waits for a local load balancer, in case both are starting at the same time. */
     private static final Duration LOCAL_WAIT = Duration.ofSeconds(5);
 
     private static final Duration LOCAL_PAUSE = Duration.ofMillis(100);
@@ -50,8 +50,8 @@ public final class ClusterBootstrap {
     private ClusterBootstrap() {}
 
     /**
-     * Returns the configuration with the credential and seeds filled in. When redeeming an invitation, this blocks
-     * until one of its load balancers responds.
+     * Returns the configuration with the credential and seeds filled in. If an invitation must be redeemed, this method
+     * blocks until a load balancer responds.
      */
     public static LoadedConfig complete(LoadedConfig loaded, Role role) throws StartException {
         ScrimpConfig config = loaded.config();
@@ -105,8 +105,8 @@ public final class ClusterBootstrap {
     private static boolean hasRunOpen(LoadedConfig loaded, List<SavedCredential> saved) {
         var files = new StateDirectory(loaded.config().loadBalancer().tls().statePath()).below(SavedStates.DIRECTORY);
         try {
-            // The previous run saved a hash of its cluster name and secret. Compare it with the hash of the current
-            // configuration, which has no secret. A match means that the previous run had none either.
+            // The saved "cluster" value is a hash of the previous run's cluster name and secret. We have no secret, so
+            // if our hash matches, the previous run had none either.
             String mark = new JsonTrees()
                     .readTree(files.read("backends.json").orElse("{}"))
                     .path("cluster")
@@ -170,9 +170,8 @@ public final class ClusterBootstrap {
     }
 
     /**
-     * Issues a credential for a backend that runs on the load balancer's machine, so that the backend does not need the
-     * cluster secret. The certificate contains the load balancer's id, so revoking that id revokes both the load
-     * balancer and the backend.
+     * Issues a credential for a backend on this load balancer's machine. This avoids giving the backend the cluster
+     * secret. The two share a credential id, so they are revoked together.
      */
     private static SavedCredential asBackend(SavedCredential loadBalancer) throws StartException {
         MachineKey machine = loadBalancer.key().orElseThrow();
@@ -232,8 +231,7 @@ public final class ClusterBootstrap {
                 .toList();
         MachineKey key = MachineKey.generate();
         try {
-            // Check that the directory is writable before redeeming the invitation. It works only once, so it would be
-            // wasted if the credential could not be saved.
+            // An invitation can be redeemed only once, so first make sure that the resulting credential can be saved.
             directory.write("probe", "");
             directory.delete("probe");
             Enrollment.Answer answer = askUntilAnswered(invitation, addresses, role, key);

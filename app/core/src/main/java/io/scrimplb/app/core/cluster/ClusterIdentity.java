@@ -72,8 +72,8 @@ public final class ClusterIdentity {
     }
 
     /**
-     * Loads the identity without writing to the state directory. This takes up to half a second for a human-chosen
-     * secret.
+     * Loads the identity without modifying the state directory. If the secret is a passphrase, key derivation takes up
+     * to half a second.
      *
      * @param state the state directory, or empty to keep changes only in memory
      */
@@ -94,8 +94,8 @@ public final class ClusterIdentity {
                                 .isPresent())
                 .findFirst()
                 .orElse(SavedCredential.of(origin, cluster.name()));
-        // Prefer a newly issued certificate to the saved one. A backend on a load balancer's machine gets a new one at
-        // every start, signed with the current cluster secret.
+        // A backend that shares a machine with a load balancer gets a new certificate at every start. Use the new
+        // certificate, because the saved one may be signed with an old cluster secret.
         saved = cluster.joinToken()
                 .filter(token -> token.grant().isOfMachine())
                 .map(saved::withToken)
@@ -106,8 +106,8 @@ public final class ClusterIdentity {
     }
 
     /**
-     * Returns the cluster configuration with the very first secret in place of the current one. Keys that have to
-     * survive a rotation of the secret, such as those for cookies, are derived from it.
+     * Returns the cluster configuration with the original secret, from before any rotation. Use it to derive keys that
+     * must survive a rotation, such as cookie keys.
      */
     public ClusterConfig original() {
         List<ClusterSecret> all = saved.secrets();
@@ -131,11 +131,11 @@ public final class ClusterIdentity {
     }
 
     /**
-     * Returns the cluster secrets whose signature alone makes a certificate or token valid, even if the cluster has no
-     * record of issuing it.
+     * Returns the fully trusted cluster secrets. Certificates and tokens signed with these secrets are valid even if
+     * the cluster has no record of them.
      *
-     * <p>The current secret comes first. If the configuration also names a previous secret, that one follows, but only
-     * until the next rotation.
+     * <p>The current secret comes first. If the configuration specifies a previous secret, that secret is trusted until
+     * the next rotation.
      */
     public List<ClusterSecret> accepted() {
         Optional<ClusterSecret> previous =
@@ -144,8 +144,8 @@ public final class ClusterIdentity {
     }
 
     /**
-     * Returns a key for verifying API tokens for every cluster secret that this member knows, including retired
-     * secrets. The keys of the {@link #accepted} secrets come first.
+     * Returns the keys for verifying API tokens. There is one key per known cluster secret. Keys of retired secrets
+     * come last.
      */
     public List<ApiTokenKey> apiTokenKeys() {
         return Stream.concat(accepted().stream(), secrets().stream())
@@ -187,14 +187,14 @@ public final class ClusterIdentity {
         return member.contains("-backend-") ? member.replaceFirst("(?<=.)-backend-[0-9a-f]{4}$", "") : member;
     }
 
-    /** Returns the id with which this load balancer can be revoked, or an empty string for a backend. */
+    /** Returns the ID that is used to revoke this load balancer. On a backend, returns an empty string. */
     public String machineId() {
         return saved.key().map(MachineKey::id).orElse("");
     }
 
     /**
-     * Returns whether this member can find its cluster without a configured seed provider. It can if it founded the
-     * cluster or was invited.
+     * Returns whether this member founded the cluster or was invited to it. Such a member can find the cluster without
+     * a configured seed provider.
      */
     public boolean remembersLoadBalancers() {
         return saved.origin().equals(SavedCredential.GENERATED)
@@ -236,7 +236,10 @@ public final class ClusterIdentity {
         return saved.token().isEmpty() && configured.joinToken().isPresent();
     }
 
-    /** Saves the key of a newly started load balancer, and the address at which local backends can reach it. */
+    /**
+     * Called after the load balancer starts. Saves this machine's key and the address that local backends should
+     * connect to.
+     */
     public synchronized void started(Seed local) {
         if (configured.secured()) {
             save(saved.withLocal(configured.name(), local));
@@ -295,10 +298,9 @@ public final class ClusterIdentity {
     }
 
     /**
-     * Saves and starts using {@code token}, a credential that a load balancer has issued to this member.
+     * Saves and starts using a credential that a load balancer has issued to this member.
      *
-     * @return true if this is the member's first credential of its own or was signed with a different cluster secret;
-     *     false if the member already had it
+     * @return false if the member already had this credential, in which case nothing changes
      */
     synchronized boolean renewed(JoinToken token) {
         if (saved.token().map(JoinToken::credential).equals(Optional.of(token.credential()))) {
@@ -329,8 +331,8 @@ public final class ClusterIdentity {
             Problem problem = CoreProblem.CREDENTIAL_NOT_SAVED.of(directory.path(), IoErrorText.text(e));
             log.warn("{}", problem.sentence());
             unsaved = true;
-            // The failed write matters only if the configuration alone is not enough to rejoin after a restart. That is
-            // so if the secret has been rotated, or if the load balancers' addresses are kept in this file.
+            // Report a problem only if this member needs the file to rejoin after a restart. The file is needed if it
+            // holds a rotated secret or the load balancers' addresses.
             problems.set(secrets().size() > 1 || remembersLoadBalancers() ? List.of(problem) : List.of());
         }
     }
@@ -339,8 +341,8 @@ public final class ClusterIdentity {
         if (directory != null && !unsaved) {
             return problems.get();
         }
-        // The backend's own credential is not saved on disk, so after a restart it has to join with the configured
-        // token again. Warn if that token expires soon.
+        // The credential is not on disk, so the backend will need its join token again after a restart. Warn if the
+        // token expires soon.
         Instant now = Instant.now();
         return Stream.concat(
                         problems.get().stream(),

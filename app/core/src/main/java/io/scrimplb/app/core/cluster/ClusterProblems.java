@@ -5,8 +5,8 @@ import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.membership.ClusterProblem;
 
 /**
- * Converts the problems reported by the {@code membership} module to this module's problem type. That module has no
- * access to the catalogues of problem texts, so its problems carry their own message and hint.
+ * Converts a {@code ClusterProblem} to a {@code Problem}. The message and hint are copied from the input, because the
+ * {@code membership} module writes its own texts.
  */
 public final class ClusterProblems {
     private ClusterProblems() {}

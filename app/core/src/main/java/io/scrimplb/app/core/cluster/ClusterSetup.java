@@ -97,11 +97,11 @@ public final class ClusterSetup {
     }
 
     /**
-     * Returns the generator of the endpoint identifiers used in cookies. All load balancers in a cluster generate the
-     * same identifiers, so a client can move between them.
+     * Returns the generator for the endpoint IDs that appear in cookies. The IDs are the same throughout the cluster,
+     * so a cookie works on every load balancer.
      *
-     * <p>The generator gets a derived key instead of the cluster secret itself. Every visitor sees the identifiers, so
-     * they must not help in guessing the secret.
+     * <p>Visitors can see the IDs. To protect the cluster secret, the generator uses a derived key instead of the
+     * secret itself.
      */
     public static EndpointTokens endpointTokens(ClusterConfig config) {
         return config.secret()
@@ -110,8 +110,8 @@ public final class ClusterSetup {
     }
 
     /**
-     * Returns the fingerprint that state files use to record which cluster they belong to. It contains only 16 bits of
-     * a hash of the secret, too few to help an attacker guess the secret.
+     * Returns the fingerprint that identifies this cluster in state files. To protect the cluster secret from guessing,
+     * the fingerprint includes only 16 bits of the secret's hash.
      */
     public static ClusterMark mark(ClusterConfig config) {
         return new ClusterMark(
@@ -127,9 +127,9 @@ public final class ClusterSetup {
     }
 
     /**
-     * Tells the operator of a load balancer how backends join it.
+     * Logs how to add a backend to the cluster.
      *
-     * @param self the load balancer's address in the cluster
+     * @param self this load balancer's address in the cluster
      */
     public static void logJoinCommand(ClusterConfig config, InetSocketAddress self) {
         String address = AddressText.of(self);

@@ -24,13 +24,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps a member's credential up to date by requesting a new one from a load balancer. Thread-safe.
+ * Requests a fresh credential for this member from a load balancer. Thread-safe.
  *
- * <p>It does so at once if a load balancer uses a cluster secret that this member does not know, which is a sign that
- * the secret has been rotated.
+ * <p>Renewal is triggered when a load balancer uses a cluster secret that this member does not know. The secret has
+ * then probably been rotated.
  *
- * <p>A backend that joined with a token also asks right after joining, to get a credential of its own. It asks again
- * once a day, so that it stays in the cluster's list of machines.
+ * <p>A backend with a join token also requests its own credential right after joining. It renews the credential daily,
+ * to remain on the cluster's list of machines.
  */
 public final class CredentialRenewal implements AutoCloseable {
     static final Duration REGULARLY = Duration.ofDays(1);
@@ -53,16 +53,16 @@ public final class CredentialRenewal implements AutoCloseable {
     private String logged = "";
 
     /**
-     * The key that this member asks a load balancer to register. Retries send the same key. With a new key, a retry
-     * after a lost response would register this machine twice.
+     * The key that this member asks a load balancer to register. Retries reuse the key, so that a lost response cannot
+     * cause this machine to be registered twice.
      */
     private @Nullable MachineKey ownKey;
 
     /**
      * Creates an instance.
      *
-     * @param revoked receives the ids of revoked credentials that the load balancer sends along with a new credential.
-     *     It is called before this member switches to the new one
+     * @param revoked a callback that receives the ids of revoked credentials. The load balancer sends these ids with
+     *     each renewal. The callback runs before this member starts using its renewed credential
      */
     public CredentialRenewal(ClusterIdentity identity, Role role, Consumer<Set<String>> revoked) {
         this.identity = identity;

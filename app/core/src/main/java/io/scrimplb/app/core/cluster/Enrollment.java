@@ -19,16 +19,16 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A machine's request to obtain or renew a credential from a load balancer. The request and the response are JSON.
+ * A JSON request in which a machine asks a load balancer to issue or renew its credential.
  *
- * <p>Two keys can be involved. A new machine authenticates the connection with the key of its invitation or join token,
- * but asks for a credential for a key of its own. In a renewal, both keys are the same.
+ * <p>Two keys are involved. The <em>machine key</em> identifies the machine in the credential. The <em>connection
+ * key</em> authenticates the request. A new machine takes the connection key from its invitation or join token. For a
+ * renewal, the two keys are the same.
  *
  * @param role the machine's role
  * @param host the machine's host name
- * @param publicKey the machine's own key
- * @param proof proves that the machine owns {@code publicKey}. It is the result of {@link MachineKey#proofFor} for the
- *     ID of the key that authenticated the connection
+ * @param publicKey the machine key
+ * @param proof proves possession of the machine key, and is tied to the connection key; see {@link MachineKey#proofFor}
  */
 public record Enrollment(
         Role role, String host, @JsonProperty("key") String publicKey, String proof) {
@@ -64,10 +64,9 @@ public record Enrollment(
      * The response to a successful enrollment.
      *
      * @param name the name from the invitation, or empty to use the host name
-     * @param certificate the certificate for {@code JoinToken.of}; empty for a member that holds the secret
-     * @param secrets the cluster secrets, with the current secret last; empty for a backend with a token
-     * @param revoked the ids that the machine must reject from now on. A load balancer receives all revoked ids, and a
-     *     backend only the ids of load balancers
+     * @param certificate the member's new certificate; empty if the member gets the cluster secret instead
+     * @param secrets the cluster secrets, ending with the current one; empty for a backend that uses a token
+     * @param revoked the IDs of revoked credentials. Backends are told only about revoked load balancers
      */
     public record Answer(
             String cluster,

@@ -12,11 +12,10 @@ import java.util.Set;
 import java.util.function.Supplier;
 
 /**
- * Extends the configured seeds, which are the addresses at which a member looks for load balancers. It adds the load
- * balancers that this member has seen before.
+ * Extends the configured seeds (load balancer addresses) with the load balancers that this member has seen before.
  *
- * <p>If a seed is {@code localhost}, it also adds this machine's private address. A load balancer without a cluster
- * secret listens only there, so {@code --join localhost} would otherwise fail.
+ * <p>Without a cluster secret, a load balancer listens only on its private address. To make {@code --join localhost}
+ * work anyway, each loopback seed is supplemented with this machine's private address.
  */
 public final class KnownSeeds implements SeedProvider {
     private static final Set<String> LOOPBACK = Set.of("localhost", "127.0.0.1", "::1");
@@ -57,8 +56,8 @@ public final class KnownSeeds implements SeedProvider {
     }
 
     /**
-     * Returns whether the seed source indicates that the cluster spans several machines. Returns false for a seed file,
-     * where this is unknown.
+     * Returns whether the seed configuration shows that the cluster spans several machines. Always returns false if the
+     * seeds come from a file.
      */
     boolean hasOtherHosts() {
         try {

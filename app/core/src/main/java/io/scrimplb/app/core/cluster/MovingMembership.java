@@ -30,10 +30,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A load balancer membership that follows address changes, for clusters without a secret. The cluster port is bound to
- * a single address. When the host's address changes, for example because the network came up late, the load balancer
- * leaves the cluster and rejoins at the new address. Backends find it again through its seeds, and their applications
- * are served without interruption. Thread-safe.
+ * Keeps a load balancer in its cluster when the host's IP address changes. Thread-safe.
+ *
+ * <p>In a cluster without a secret, the cluster port is bound to a single address. If that address changes, this class
+ * leaves the cluster and rejoins at the new address. Backends find the new address through the seed list. Applications
+ * are served without interruption.
  */
 public final class MovingMembership implements Membership {
     private static final Logger log = LoggerFactory.getLogger(MovingMembership.class);
@@ -48,8 +49,8 @@ public final class MovingMembership implements Membership {
     private final Joining joining;
     private final Runnable moved;
     /**
-     * The executors that the watchdog uses to detect stuck membership threads. Rejoining at a new address replaces
-     * those threads, so each executor forwards to whichever thread is current.
+     * Stable handles through which the watchdog monitors the membership threads. The threads themselves are replaced
+     * whenever this member rejoins at a new address.
      */
     private final List<FollowingThread> threads = new ArrayList<>();
     /**
@@ -74,8 +75,8 @@ public final class MovingMembership implements Membership {
     }
 
     /**
-     * Joins the cluster like {@link ClusterSetup#join}. The membership follows address changes only if no address is
-     * configured for the cluster port.
+     * Joins the cluster as a load balancer. If the cluster has no secret and no address is configured, the member
+     * rejoins automatically whenever the host's address changes.
      *
      * @param moved called after each move to a new address
      */
@@ -102,8 +103,8 @@ public final class MovingMembership implements Membership {
     }
 
     /**
-     * Rejoins the cluster at a new address. Blocks the watcher's thread until the join succeeds or {@link #close} is
-     * called, following any further address changes.
+     * Rejoins the cluster at a new address. Blocks until the join succeeds or {@link #close} is called. If the address
+     * changes again meanwhile, the next attempt uses the newer address.
      */
     private synchronized void move(InetAddress address) {
         if (closed) {
@@ -167,12 +168,11 @@ public final class MovingMembership implements Membership {
     }
 
     /**
-     * Forwards the watchdog's test tasks to a thread of the current membership. The watchdog considers the thread stuck
-     * if a task does not run.
+     * Forwards the watchdog's liveness checks to the current membership thread.
      *
-     * <p>Rejoining at a new address replaces the thread, which must not cause a false alarm. While there is no thread,
-     * tasks therefore run on the caller's thread. After rejoining, the last task is submitted again, in case the old
-     * thread dropped it.
+     * <p>Rejoining at a new address replaces the thread. No check may be lost in the process, or the watchdog would
+     * report a stuck thread. While there is no thread, checks run directly on the caller. The last check is repeated
+     * once the new thread exists.
      */
     private final class FollowingThread implements Executor {
         private final int index;

@@ -24,7 +24,10 @@ public final class RefusalReports {
     /** The reports by load balancer id, with the most recent report last. */
     private final Map<String, Problems> reports = new LinkedHashMap<>(4, 1, true);
 
-    /** Replaces a load balancer's list of rejections. An empty list means that it accepts everything. */
+    /**
+     * Records the problems that a load balancer found in this member's announcement. Replaces the previous report from
+     * the same load balancer.
+     */
     public synchronized void reported(Member loadBalancer, List<String> problems) {
         Set<String> logged = problems().stream().map(Problem::message).collect(Collectors.toCollection(HashSet::new));
         problems.stream()

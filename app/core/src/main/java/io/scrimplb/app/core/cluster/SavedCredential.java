@@ -25,17 +25,18 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * The data that a machine keeps in its state directory to rejoin its cluster. There is one file for each invitation,
- * token or secret that the machine has joined with, so starting with the wrong one overwrites nothing.
+ * The data that a machine keeps in its state directory to rejoin its cluster. Each invitation, token or secret gets its
+ * own file, so starting with a wrong credential cannot overwrite a good one.
  *
- * @param origin the id of that invitation, token or secret; {@value #GENERATED} if the machine generated the secret
+ * @param origin the id of the invitation, token or secret used to join; {@value #GENERATED} if the machine generated
+ *     the secret
  * @param name the name assigned by the invitation, or empty to use the host name
- * @param secrets the secrets from oldest to current. Empty for a backend with a token, and while the configured secret
- *     is still current
+ * @param secrets the secrets from oldest to current. Empty if the machine uses a token, or if the configured secret is
+ *     still current
  * @param token the credential of an enrolled backend
  * @param key the machine key of a load balancer
- * @param addresses the load balancer addresses, most recent first. Empty if they come from the configuration
- * @param local the address at which a backend on the same machine reaches this load balancer
+ * @param addresses the load balancer addresses, most recent first. Empty if the configuration supplies the addresses
+ * @param local this load balancer's address for backends on the same machine
  */
 record SavedCredential(
         String origin,
@@ -118,8 +119,8 @@ record SavedCredential(
     }
 
     /**
-     * Like {@link #readAll}, but returns an empty list if the directory is unreadable, since it may belong to another
-     * user.
+     * Reads all credentials in a directory. Returns an empty list if the directory is unreadable, for example because
+     * another user owns it.
      */
     static List<SavedCredential> readIfAllowed(StateDirectory directory) throws StartException {
         return Files.isReadable(directory.path()) ? readAll(directory) : List.of();

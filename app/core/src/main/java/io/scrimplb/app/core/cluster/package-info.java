@@ -1,6 +1,6 @@
 /**
- * Joins the configured cluster and tracks changes to this host's address. This package is used by both roles, and by a
- * load balancer that joins the cluster of its parents.
+ * Joins a cluster and tracks changes to this host's address. Used by both backends and load balancers. A load balancer
+ * also uses this package to join its parent cluster.
  */
 @NullMarked
 package io.scrimplb.app.core.cluster;

@@ -5,16 +5,17 @@ import io.scrimplb.membership.Role;
 import java.util.Optional;
 
 /**
- * The configuration of the admin address, which serves health checks, metrics and the API.
+ * The settings of the admin server, which serves health checks, metrics and the API. A token is required unless the
+ * server listens on a loopback address.
  *
- * @param address the configured address, or empty for the role's default
- * @param off whether the admin address is disabled
- * @param token the token that clients must send; required for a non-loopback address unless it is generated
- * @param generatesToken whether the process generates a token if none is set
+ * @param address the address to listen on, or empty for the default
+ * @param off whether the server is disabled
+ * @param token the token that clients must send
+ * @param generatesToken whether to generate a token if none is set
  */
 public record AdminConfig(Optional<HostPort> address, boolean off, Optional<String> token, boolean generatesToken) {
 
-    /** The value of {@code admin-address} that disables it. */
+    /** Setting {@code admin-address} to this value disables the admin address. */
     public static final String OFF = "off";
     /** Default for a load balancer. */
     public static final HostPort LOAD_BALANCER_DEFAULT = new HostPort("127.0.0.1", 9494);
@@ -22,8 +23,8 @@ public record AdminConfig(Optional<HostPort> address, boolean off, Optional<Stri
     public static final HostPort BACKEND_DEFAULT = new HostPort("127.0.0.1", 9495);
 
     /**
-     * Minimum length of a strong token. 16 random letters and digits provide 95 bits of entropy, and 16 hexadecimal
-     * digits still provide 64.
+     * Minimum length of a strong token. A random token of this length has 95 bits of entropy if alphanumeric, or 64
+     * bits if hexadecimal.
      */
     static final int MIN_TOKEN_CHARACTERS = 16;
 

@@ -23,11 +23,11 @@ public record AllowedDirs(Optional<List<Path>> only) {
     }
 
     /**
-     * Returns a copy that also allows {@code named}, a path that the operator has chosen.
+     * Returns a copy with one more allowed path, chosen by the operator.
      *
-     * <p>If the path is already inside an allowed directory, nothing is added. This matters for security, because links
-     * in the listed paths are followed. If {@code /srv/site} were listed as well as {@code /srv}, anyone who can write
-     * to {@code /srv} could turn it into a link to {@code /etc}, and {@code /etc} would become allowed.
+     * <p>A path inside an allowed directory is not added, because symbolic links in the list itself are trusted.
+     * Suppose that the list held both {@code /srv} and {@code /srv/site}. Anyone who can write to {@code /srv} could
+     * then gain access to {@code /etc}, by turning {@code /srv/site} into a link.
      */
     AllowedDirs with(Path named) {
         return only.filter(
@@ -45,7 +45,8 @@ public record AllowedDirs(Optional<List<Path>> only) {
     }
 
     /**
-     * Returns the allowed directory that contains a path, or the path itself if there is no restriction.
+     * Finds which of the allowed directories contains {@code real}. If all paths are allowed, returns {@code real}
+     * itself.
      *
      * @param real a path without symbolic links
      * @throws FileSystemException if the path is outside all allowed directories
@@ -65,7 +66,7 @@ public record AllowedDirs(Optional<List<Path>> only) {
                 .findFirst();
     }
 
-    /** Resolves the links in the part of a path that exists. */
+    /** Resolves the symbolic links in a path. Trailing components that do not exist are kept unchanged. */
     private static Path resolved(Path path) {
         try {
             return path.toRealPath();

@@ -28,11 +28,11 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The body of an admin API request that announces an application. It has the keys of {@code
- * backend-config.applications} plus {@code address}. The sender is untrusted and cannot refer to this host's files or
- * environment variables, so {@code ca} must contain the certificates inline.
+ * The body of an admin API request that announces an application. The format is an entry of {@code
+ * backend-config.applications}, with an extra {@code address} key. The body is untrusted, so it may not refer to local
+ * files or environment variables.
  *
- * @param address the application's address, or empty to use the source address of the request
+ * @param address the application's address, or empty to use the request's source address
  */
 public record AnnouncementRequest(Application application, Optional<InetAddress> address) {
     private static final String BODY = "body";
@@ -105,8 +105,8 @@ public record AnnouncementRequest(Application application, Optional<InetAddress>
     }
 
     /**
-     * Returns the type with which to parse a key's value. The input must not refer to files on this host, so {@code ca}
-     * takes inline certificates.
+     * Returns a key's value type in API requests. The {@code ca} key takes certificate text instead of a path, so that
+     * API clients cannot access local files.
      */
     static ValueType<?> typeOf(Key<?> key, Values siblings) {
         return key.name().equals(ApplicationSchema.CA.name()) ? CERTIFICATES : key.type();

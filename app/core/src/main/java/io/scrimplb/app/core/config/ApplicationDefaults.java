@@ -46,13 +46,15 @@ public final class ApplicationDefaults {
     public static final ApplicationDefaults BUILT_IN = new ApplicationDefaults(Mapping.empty(ValueOrigin.DEFAULT));
 
     private final Mapping fromFile;
-    /** The defaults from the configuration file, overlaid with the operator's document for all applications. */
+    /**
+     * The defaults for all applications. They come from the configuration file, with the operator's overrides applied.
+     */
     private final Mapping common;
     /** The operator's overrides by application name, for the applications that have any. */
     private final Map<String, SettingsDocument> overrides;
     /**
-     * False if the operator's document for all applications has filters that cannot be parsed. No application is served
-     * in that case, because those filters might restrict access.
+     * False if one of the operator's default filters could not be parsed. The filter might restrict access, so no
+     * application is served in that case.
      */
     private final boolean complete;
 
@@ -96,7 +98,10 @@ public final class ApplicationDefaults {
         return overrides.containsKey(application);
     }
 
-    /** Like {@link #of}, for an application without operator overrides. */
+    /**
+     * Returns the effective settings of an application that has no operator overrides. See {@link #of} for the
+     * parameters and the result.
+     */
     public Optional<ApplicationSettings> with(String own, Consumer<String> refused) {
         return of("", own, refused);
     }
@@ -132,8 +137,8 @@ public final class ApplicationDefaults {
     }
 
     /**
-     * Returns an application's settings as they are announced to the parent load balancers, which sit in front of this
-     * one in a tree. Built-in defaults are left out, and so are settings that a parent must not apply a second time.
+     * Returns the application settings to announce to the parent load balancers in a tree. The result omits built-in
+     * defaults. It also omits settings that must be applied only once per request.
      *
      * @param own the application's own settings as a JSON object, or null if it has none
      * @return a JSON object, or empty if nothing is set
@@ -142,8 +147,8 @@ public final class ApplicationDefaults {
         return merged(application, own, ValueOrigin.DEFAULT, refusal -> {}).flatMap(all -> {
             Map<String, ConfigNode.Entry> announced = new LinkedHashMap<>(all.entries());
             announced.keySet().removeAll(SettingsSchema.names(Setting.Trait.NOT_FOR_PARENTS));
-            // Do not announce the default error pages. Parent load balancers have their own defaults, and the
-            // announcement would repeat these pages for every application.
+            // Omit the default error pages, to avoid repeating them for every application. Parent load balancers have
+            // their own defaults.
             announced.remove(
                     ErrorPageSchema.ERROR_PAGES.name(), common.entries().get(ErrorPageSchema.ERROR_PAGES.name()));
             if (decidesCompression(all)) {
@@ -169,7 +174,7 @@ public final class ApplicationDefaults {
                                 && filter.entries().containsKey(key));
     }
 
-    /** Returns the {@link #values} for an application that has no settings or overrides of its own. */
+    /** Returns the default settings for all applications, with the origin of each value. */
     List<EffectiveValue> commonValues() {
         return values("", null, ValueOrigin.DEFAULT);
     }
@@ -181,9 +186,8 @@ public final class ApplicationDefaults {
         boolean readable = complete && above.complete();
         if (own != null) {
             ProblemList problems = new ProblemList();
-            // Settings with embedded error pages can exceed the parser's usual limits, so lift the limits for long
-            // text. This is safe, because the length of a backend's settings was checked when they arrived. Any other
-            // text comes from this load balancer's own configuration.
+            // Lift the parser's limits for long settings, which may contain error pages. This is safe: settings from a
+            // backend were size-checked on arrival, and all other settings come from the operator.
             DocumentParser parser = own.length() > WireLimits.SETTINGS_CHARS
                     ? DocumentParser.unlimited("settings", problems)
                     : new DocumentParser("settings", problems);
@@ -236,9 +240,8 @@ public final class ApplicationDefaults {
     }
 
     /**
-     * Compares these defaults with {@code other} and returns the names of the applications whose overrides differ.
-     * Returns an empty optional if the defaults for all applications differ, because any application may then be
-     * affected.
+     * Returns the names of the applications that have different overrides in {@code other}. An empty optional means
+     * that the global defaults differ, so every application may be affected.
      */
     public Optional<Set<String>> differences(ApplicationDefaults other) {
         return complete == other.complete && JsonText.of(common).equals(JsonText.of(other.common))

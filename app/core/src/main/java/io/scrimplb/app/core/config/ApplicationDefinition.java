@@ -17,17 +17,16 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An application as it is configured on this machine, including local details that other members never see.
+ * An application's configuration on this machine, including details that are not announced.
  *
- * <p>On a backend, each definition describes one endpoint, so an application with two endpoints has two definitions
- * with the same name. On a load balancer, a definition describes an entry of {@code static-backends}.
+ * <p>A backend has one definition per endpoint, so names can repeat. A load balancer has one definition per entry of
+ * {@code static-backends}.
  *
- * @param application the part that is announced to load balancers. If {@code local} is present, the constructor adds a
- *     {@linkplain LocalTarget#content description} of it
- * @param local the directory or Unix socket for which this process opens a port
- * @param sleep when to stop the idle application; empty if it is never stopped
- * @param addresses the addresses of a static backend; empty if {@code local} is present, or if a filter answers all
- *     requests
+ * @param application the part that is announced to load balancers
+ * @param local the directory or Unix socket to serve, if any. The constructor adds its {@linkplain LocalTarget#content
+ *     description} to {@code application}
+ * @param sleep the settings for stopping the application when idle; empty to keep it running
+ * @param addresses the addresses of a static backend; empty if requests are handled locally or by a filter
  */
 public record ApplicationDefinition(
         Application application, Optional<LocalTarget> local, Optional<SleepConfig> sleep, List<HostPort> addresses) {
@@ -83,8 +82,8 @@ public record ApplicationDefinition(
     }
 
     /**
-     * Returns a placeholder to use when this definition is unusable. The placeholder keeps the routes, so that their
-     * requests do not reach another application, but serves nothing; see {@link Application#closed}.
+     * Returns a placeholder for an unusable definition. The placeholder serves nothing. It only occupies the routes, so
+     * that requests cannot reach another application. See {@link Application#closed}.
      */
     public ApplicationDefinition closed() {
         return at(Application.NO_PORT, application.closed(0).endpoint());
@@ -106,9 +105,8 @@ public record ApplicationDefinition(
     }
 
     /**
-     * Returns whether this definition and {@code other} are two endpoints of one application, and may therefore share a
-     * name. They must have the same routes but listen in different places. If the routes differ, they are probably
-     * separate applications whose name was copied by mistake.
+     * Returns whether the two definitions have the same routes but different addresses. If so, they are endpoints of
+     * one application and may share a name.
      */
     boolean isAnotherEndpointOf(ApplicationDefinition other) {
         boolean samePlace = application.applicationPort() == other.application.applicationPort()

@@ -8,11 +8,11 @@ import java.nio.file.Files;
 import java.util.Optional;
 
 /**
- * Decides in which directory the file of an application is kept.
+ * Chooses the directory for an application's file.
  *
- * <p>A new application goes to {@code application-config-dir} if possible. It goes to a private directory inside the
- * process's state directory instead if {@code application-config-dir} is missing or read-only, or if the application
- * refers to a path outside {@code allowed-dirs}.
+ * <p>New files normally go to {@code application-config-dir}. If that directory is missing or read-only, they go to a
+ * private directory under the state directory. The private directory is also used for applications that refer to paths
+ * outside {@code allowed-dirs}.
  *
  * @param common the {@code application-config-dir}
  * @param own the private directory; empty if the process has no state directory
@@ -43,11 +43,10 @@ public record ApplicationDirectories(Optional<ApplicationDirectory> common, Opti
     }
 
     /**
-     * Tries to make an invalid file valid by placing it in this process's private application directory, which has
-     * fewer restrictions. For example, a file there may serve a path outside {@code allowed-dirs}. Nothing is written
-     * to disk.
+     * Relocates an invalid file to the private application directory if that makes the file valid. The private
+     * directory has fewer restrictions; for example, {@code allowed-dirs} does not apply. Nothing is written to disk.
      *
-     * @return the relocated file, or {@code file} itself if it is already valid or cannot be fixed in this way
+     * @return the relocated file, or else the original
      */
     public ApplicationFile privateIfNecessary(ApplicationFile file, String name) {
         if (file.errors().isEmpty() || own.isEmpty()) {

@@ -35,21 +35,23 @@ import java.util.regex.Pattern;
 
 /**
  * A directory of application files. Each {@code *.yaml}, {@code *.yml} or {@code *.json} file holds one application or
- * a list of applications. An application without a name is named after its file. Configuration files such as {@code
- * scrimp.json} are ignored, and so are names that start with a dot, which editors and tools use for unfinished files.
- * Thread-safe.
+ * a list of applications. The file name is the default application name. Dotfiles and configuration files such as
+ * {@code scrimp.json} are ignored. Thread-safe.
  *
- * <p>Users who can write to the directory may deploy applications, but must not gain access to everything that this
- * process can read. Application files therefore cannot use environment variables or be links to files outside the
- * directory (see {@link ContainedFile}). Error pages must be inside the directory, and only the certificates are taken
- * from a {@code ca} file.
+ * <p>Write access to the directory must not let a user read this process's secrets, so these restrictions apply:
+ *
+ * <ul>
+ * <li>Application files cannot use environment variables.
+ * <li>Symbolic links and error pages must stay inside the directory; see {@link ContainedFile}.
+ * <li>Everything in a {@code ca} file is ignored except the certificates.
+ * </ul>
  */
 public final class ApplicationDirectory {
     /** Maximum number of files. A larger number suggests that the wrong directory is configured. */
     public static final int MAX_FILES = 1000;
     /**
-     * Maximum size of one application file, enough for about 400 applications. Parsing takes up to 60 times the file's
-     * size in memory, so a file of this size needs 8 MiB. That is already a quarter of a small backend's heap.
+     * Maximum size of one application file, enough for about 400 applications. Parsing such a file can take 8 MiB of
+     * memory, a quarter of a small backend's heap.
      */
     static final int MAX_FILE_BYTES = 128 * 1024;
     /** Maximum total size of the files. Anything larger would not fit in an announcement. */
@@ -65,8 +67,8 @@ public final class ApplicationDirectory {
     /**
      * Creates an instance.
      *
-     * @param directory the directory, which need not exist yet
-     * @param allowedDirs the directories within which application files may refer to directories and sockets
+     * @param directory the directory of the application files, which need not exist yet
+     * @param allowedDirs the permitted locations of served directories and Unix sockets
      * @param allowedUnits the systemd services that application files may refer to
      */
     public ApplicationDirectory(Path directory, List<Path> allowedDirs, List<String> allowedUnits) {
@@ -87,11 +89,11 @@ public final class ApplicationDirectory {
      * The result of reading all files in the directory.
      *
      * @param applications one definition per endpoint, ordered by file name
-     * @param problems errors in skipped files, and missing error pages
+     * @param problems the errors found, including references to missing error pages
      * @param warnings one-line warnings
-     * @param outdated for each file with a problem, the names of its applications that are still being served
-     * @param closed placeholders that block the routes of skipped definitions; see {@link ApplicationDefinition#closed}
-     * @param files the file that defines each application, keyed by application name
+     * @param outdated the applications that are still served despite a problem in their file, grouped by file
+     * @param closed placeholders for the skipped applications; see {@link ApplicationDefinition#closed}
+     * @param files maps each application name to its file
      */
     public record Reading(
             List<ApplicationDefinition> applications,
@@ -120,12 +122,13 @@ public final class ApplicationDirectory {
     }
 
     /**
-     * The result of reading one file. An invalid file yields no applications. A missing error page is listed as a
-     * problem, but does not make the file invalid.
+     * The result of reading one application file. An invalid file yields no applications. A missing error page is
+     * reported, but does not make the file invalid.
      *
      * @param text the file's text; empty if the file could not be read
-     * @param named the other files that this file refers to, such as error pages and CA certificates
-     * @param closed for an invalid file, placeholders that keep its requests from reaching other applications
+     * @param named the referenced files, such as error pages and CA certificates
+     * @param closed placeholder applications, used if the file is invalid. They occupy the file's routes so that
+     *     requests cannot fall through to other applications
      */
     record FileReading(
             Path file,
@@ -198,8 +201,10 @@ public final class ApplicationDirectory {
     }
 
     /**
-     * Returns the file that defines the application {@code name}. If no valid file does, falls back to an invalid file
-     * that is named after the application or appears to define it. Each call reads the files from disk.
+     * Returns the file that defines the named application. Each call reads the files from disk.
+     *
+     * <p>Valid files are preferred. An invalid file matches if its name or content suggests that it belongs to the
+     * application.
      */
     public Optional<ApplicationFile> find(String name) {
         Optional<ApplicationFile> invalid = Optional.empty();
@@ -405,8 +410,8 @@ public final class ApplicationDirectory {
     }
 
     /**
-     * Returns the type with which to parse a key. Errors about a {@code ca} file are kept vague, so that the author of
-     * an application file cannot use them to learn about other files on this host.
+     * Returns the type used to parse a setting. For {@code ca}, whose value is a file path, the error messages are
+     * deliberately vague. Otherwise an application's author could use the errors to learn about files on this host.
      */
     private static ValueType<?> typeOf(Key<?> key, Values siblings) {
         return key.name().equals(ApplicationSchema.CA.name()) ? PemTypes.GUARDED_AUTHORITIES : key.type();

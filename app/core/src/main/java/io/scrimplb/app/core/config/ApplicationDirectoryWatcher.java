@@ -45,7 +45,7 @@ public final class ApplicationDirectoryWatcher implements AutoCloseable {
     private final Optional<WatchService> events;
     private final Worker worker = Worker.named("application-directory");
     private @Nullable WatchKey watchKey;
-    /** The last reading that the consumer accepted. */
+    /** The last scan result that was successfully delivered to the consumer. */
     private Reading last;
 
     private ApplicationDirectoryWatcher(
@@ -84,8 +84,8 @@ public final class ApplicationDirectoryWatcher implements AutoCloseable {
     }
 
     /**
-     * Waits for an event or the next scan time, then scans. If the consumer fails, it receives the same reading again
-     * after the next scan.
+     * Waits until the directory changes or a scan is due, and then scans. If the consumer throws, the result is
+     * delivered again after the next scan.
      */
     private void poll() {
         saveValidTexts();

@@ -26,9 +26,8 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * One version of a file in an {@link ApplicationDirectory}, validated by the same rules as a file read from that
- * directory. The editing methods preserve comments and return a new version. Nothing is written to disk until {@link
- * #save} is called. Immutable.
+ * An immutable, validated, in-memory version of a file in an {@link ApplicationDirectory}. Each edit returns a new
+ * version and preserves comments. Call {@link #save} to write a version to disk.
  */
 public final class ApplicationFile {
     private static final JsonNodeFactory NODES = JsonNodeFactory.instance;
@@ -112,14 +111,14 @@ public final class ApplicationFile {
     }
 
     /**
-     * Returns a version of this file in which the application named by {@code flag} is updated. The values from {@code
-     * flag} are applied first, then those from {@code settings}. All other keys are kept.
+     * Returns a copy of this file with some of an application's settings changed.
      *
-     * <p>The file may list the application several times, once per endpoint. In that case all its entries are updated.
-     * A change is refused if it would erase a difference between them, for example by giving them all the same port.
+     * <p>If the application has several entries (one per endpoint), all are updated. Per-endpoint settings such as the
+     * port cannot then be changed.
      *
-     * @param settings the keys to replace; a null value removes its key
-     * @throws IllegalArgumentException if the change is refused
+     * @param flag the application's name and new values, from the command line
+     * @param settings more new values, which take precedence. A null value removes the setting
+     * @throws IllegalArgumentException if the change is not possible
      */
     public ApplicationFile with(ApplicationFlag flag, ObjectNode settings) throws UneditableException {
         boolean isNew = text().isEmpty();
@@ -159,8 +158,9 @@ public final class ApplicationFile {
     }
 
     /**
-     * Returns the edits that {@code flag} makes to the existing file entry {@code present}. A null value in the result
-     * means that the key is removed.
+     * Converts the command-line flag into the keys to change. A null value means that the key is removed.
+     *
+     * @param present the application's current entry in the file
      */
     private ObjectNode changes(ApplicationFlag flag, JsonNode present, boolean isNew) {
         ObjectNode changes = (ObjectNode) toJson(flag.toNode(ValueOrigin.DEFAULT));
@@ -269,8 +269,8 @@ public final class ApplicationFile {
             throw new IOException("it is a symbolic link, so edit its target instead");
         } else {
             try (var replacement = new FileReplacement(path(), "")) {
-                // Replacing the file may change its owner to this process's user. That is acceptable, because this
-                // process is the one that has to read the file.
+                // The new file may belong to the current user instead of the original owner. That is acceptable,
+                // because this process can still read it.
                 replacement.write(text());
                 replacement.commit();
             }

@@ -28,8 +28,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The value of {@code --app} and {@code scrimp add}: {@code NAME=TARGET[@LISTEN-PORT][,DOMAIN[/PATH]...]}, such as
- * {@code db=5432/tcp@8500}. The target is one of:
+ * The argument of {@code --app} and {@code scrimp add}, such as {@code db=5432/tcp@8500}. The syntax is {@code
+ * NAME=TARGET[@LISTEN-PORT][,DOMAIN[/PATH]...]}. The target is one of:
  *
  * <ul>
  * <li>{@code [HOST:]PORT[/PROTOCOL]}
@@ -40,11 +40,11 @@ import java.util.regex.Pattern;
  *
  * <p>The listen port may also follow a domain, as in {@code blog=8081,blog.example.com@8443}.
  *
- * @param target the port, {@code HOST:PORT}, a URL with its port, an absolute directory, or {@code unix:PATH}; empty
- *     only after {@link #parseChange}
- * @param protocol empty for the default, http
- * @param listenPort empty if the load balancer chooses it
- * @param paths the same on all domains; empty for all paths
+ * @param target the normalized target: directories are absolute, and URLs include a port. Only {@link #parseChange}
+ *     allows an empty target
+ * @param protocol the protocol, or empty for HTTP
+ * @param listenPort the listen port, or empty to let the load balancer choose
+ * @param paths the path prefixes, which apply to every domain; empty to match all paths
  */
 public record ApplicationFlag(
         String name,
@@ -60,7 +60,7 @@ public record ApplicationFlag(
         paths = List.copyOf(paths);
     }
 
-    /** Returns the flag that describes an existing definition: its name, target, protocol and routes. */
+    /** Converts a definition to the equivalent command-line flag. Keeps only the name, target, protocol and routes. */
     public static ApplicationFlag of(ApplicationDefinition endpoint) {
         Application application = endpoint.application();
         boolean hasTarget = endpoint.local().isPresent() || application.hasPort();
@@ -73,7 +73,10 @@ public record ApplicationFlag(
                 application.paths().equals(List.of("/")) ? List.of() : application.paths());
     }
 
-    /** Returns a text form that {@link #parse} converts back to an equal flag, regardless of the working directory. */
+    /**
+     * Formats this flag in the syntax that {@link #parse} accepts. The text has the same meaning in any working
+     * directory.
+     */
     public String text() {
         StringBuilder text = new StringBuilder(name + "=" + target);
         protocol.filter(named -> !URL.matcher(target).matches())

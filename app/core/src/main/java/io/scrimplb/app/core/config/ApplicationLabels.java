@@ -76,8 +76,8 @@ public final class ApplicationLabels {
             } else if (parts.length > MAX_PARTS) {
                 problem(Values.join(ROOT, label), "has more than " + MAX_PARTS + " parts");
             } else if (value.isBlank()) {
-                // Reject an empty label, which usually comes from an undefined variable in a Compose file. Ignoring it
-                // could expose the application, for example by serving it without its filters or on every domain.
+                // An empty label usually comes from an undefined variable in a Compose file. Ignoring the label would
+                // be unsafe: the application might lose its filters or be served on every domain.
                 problem(Values.join(ROOT, label), "is empty; give it a value, or remove it");
             } else if (plain.put(key, value) != null) {
                 problem(Values.join(ROOT, label), "is set twice; remove one");
@@ -95,11 +95,11 @@ public final class ApplicationLabels {
     }
 
     /**
-     * Converts the labels of one configuration key and its nested keys into a tree.
+     * Builds the configuration subtree for one key from container labels.
      *
-     * @param type the key's type, or null for an unknown key, which schema validation reports later
-     * @param below the labels, with the key's own name removed from the front. For the key {@code hsts}, the label
-     *     {@code hsts.max-age} appears as {@code max-age}, and the label {@code hsts} as the empty string
+     * @param type the key's type, or null if the key is unknown
+     * @param below the labels, with names relative to the key. Under {@code hsts}, for example, {@code hsts.max-age}
+     *     becomes {@code max-age}. The key's own label has an empty name
      */
     private ConfigNode node(@Nullable ValueType<?> type, SortedMap<String, String> below, String path) {
         String own = below.get("");
@@ -111,7 +111,8 @@ public final class ApplicationLabels {
         }
         Map<String, SortedMap<String, String>> byPart = new LinkedHashMap<>();
         below.forEach((name, value) -> {
-            // Split the label name at the first dot, except in a map, whose keys (such as user names) may contain dots.
+            // Split the label name at the first dot. Do not split a map key such as a user name, which may itself
+            // contain dots.
             int dot = type instanceof MapType<?> ? -1 : name.indexOf('.');
             byPart.computeIfAbsent(dot < 0 ? name : name.substring(0, dot), part -> new TreeMap<>())
                     .put(dot < 0 ? "" : name.substring(dot + 1), value);

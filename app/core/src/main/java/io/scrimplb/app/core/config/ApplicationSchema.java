@@ -137,7 +137,7 @@ final class ApplicationSchema {
             HSTS,
             RESOURCES);
 
-    /** The keys that apply to HTTP requests and are therefore invalid for tcp, tls and udp. */
+    /** HTTP-only settings. They are invalid with the protocols {@code tcp}, {@code tls} and {@code udp}. */
     static final List<Key<?>> HTTP_ONLY = Stream.concat(
                     Stream.of(HSTS),
                     SettingsSchema.OWN.stream()
@@ -162,8 +162,7 @@ final class ApplicationSchema {
             SleepSchema.UNIT);
 
     /**
-     * Returns the type of an application in an application file, where the name is optional and defaults to the file
-     * name.
+     * Returns the schema of an application file. In such a file, the name is optional and defaults to the file name.
      */
     static ObjectType inFile() {
         List<Key<?>> keys = new ArrayList<>(APPLICATION.keys());
@@ -187,8 +186,8 @@ final class ApplicationSchema {
     }
 
     /**
-     * Converts a backend's application to a definition. If the name ends in a version, that suffix is split off and
-     * serves as the default for {@code version}. The {@code address} key is left for the caller to apply.
+     * Converts a backend's application settings to a definition. If the name ends in a version, that suffix is split
+     * off and becomes the default for {@code version}. The {@code address} key is left to the caller.
      */
     static ApplicationDefinition toConfig(Values values, AllowedDirs allowed) {
         ApplicationDefinition written = toDefinition(values, allowed);
@@ -201,8 +200,8 @@ final class ApplicationSchema {
     }
 
     /**
-     * Converts the keys that applications and static backends have in common to a definition. The name is used exactly
-     * as written. The caller adds any list of addresses.
+     * Builds a definition from the keys shared by applications and static backends. The name is used exactly as
+     * written. The caller must add any addresses.
      */
     static ApplicationDefinition toDefinition(Values values, AllowedDirs allowed) {
         Application application = Application.named(values.need(NAME))

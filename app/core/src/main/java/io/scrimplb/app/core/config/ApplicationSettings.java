@@ -49,12 +49,10 @@ public record ApplicationSettings(
     }
 
     /**
-     * Returns whether an application with this filter must have its routes blocked after it disappears. Otherwise,
-     * requests for a password-protected {@code /admin}, for example, could fall through to an unprotected application
-     * at {@code /}.
+     * Returns whether this filter causes its routes to be blocked when the application disappears. This is true of all
+     * protective filters except the body size limit.
      *
-     * <p>This applies to all protective filters except the body size limit, which only describes what one particular
-     * application can handle.
+     * <p>Blocking keeps requests for a protected {@code /admin} from reaching an unprotected application at {@code /}.
      */
     public static boolean outlastsItsApplication(FilterSpec filter) {
         return filter.protects() && !(filter.unconditional() instanceof BodyLimitFilter);

@@ -54,8 +54,8 @@ public final class ApplicationTarget {
     }
 
     /**
-     * Returns a copy of {@code application} that is served from the target given in {@code text}. When one directory
-     * replaces another, settings such as the index files are kept.
+     * Returns a copy of an application with a new target. If both targets are directories, settings such as the index
+     * files carry over.
      *
      * @throws IllegalArgumentException if the target is invalid or unsuitable for the application
      */
@@ -72,8 +72,8 @@ public final class ApplicationTarget {
                         + " does not serve files, so it cannot be deployed to a directory; set 'files' in its"
                         + " definition");
             }
-            // The operator chose the new directory, so allow it. Keep the allowed-dirs restriction for other paths,
-            // because the php-fpm socket still comes from the less trusted application file.
+            // The operator chose the new directory, so add it to allowed-dirs. The list must stay in force for the
+            // php-fpm socket, whose path comes from the less trusted application file.
             AllowedDirs allowed = before.allowed().with(Path.of(target));
             return application.at(new LocalTarget.Directory(
                     Path.of(target), before.index(), before.fallback(), before.listing(), before.php(), allowed));

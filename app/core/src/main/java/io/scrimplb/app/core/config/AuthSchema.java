@@ -22,14 +22,14 @@ import java.util.Optional;
 /** Defines the configuration keys of the {@code auth} filter. */
 public final class AuthSchema {
 
-    /** Maximum bcrypt cost. Caddy creates hashes with this cost, and verifying one takes about a second. */
+    /** Maximum bcrypt cost, chosen to accept Caddy's hashes. At this cost, a password check takes about a second. */
     private static final int MAX_COST = 14;
 
     private static final int MIN_COST = 4;
 
     /**
-     * Maximum number of groups in an {@code auth} filter. Each group lengthens the URL that sends users to the OpenID
-     * Connect provider by up to 11 characters.
+     * Maximum number of groups in an {@code auth} filter. Each group adds up to 11 characters to the OpenID Connect
+     * login URL.
      */
     private static final int MAX_GROUPS = 64;
 
@@ -137,8 +137,8 @@ public final class AuthSchema {
     }
 
     /**
-     * Returns the filters for an {@code auth} setting. If it combines a client certificate with a password or login,
-     * clients need both.
+     * Converts an {@code auth} setting to filters. A client certificate check is a separate filter, which clients must
+     * pass in addition to any password or login.
      */
     static List<FilterSpec> filters(Values auth) {
         List<FilterSpec> filters = new ArrayList<>();

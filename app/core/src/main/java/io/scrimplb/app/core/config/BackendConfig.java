@@ -9,13 +9,13 @@ import java.util.Optional;
 /**
  * Settings for backends.
  *
- * @param applicationConfigDir the directory of application files, which is watched for changes
- * @param allowedDirs the directories within which application files may refer to directories and sockets
+ * @param applicationConfigDir the directory to watch for application files
+ * @param allowedDirs any directory or socket named in an application file must be under one of these paths
  * @param allowedUnits the systemd services that application files may refer to
- * @param drain how long to wait for in-flight requests on shutdown and in {@code scrimp drain}
- * @param applications the applications defined outside application files, one entry per endpoint
+ * @param drain how long shutdown and {@code scrimp drain} wait for in-flight requests
+ * @param applications the applications that do not come from application files, with one element per endpoint
  * @param configuredTunnel the tunnel mode, or empty for the default; see {@link ScrimpConfig#tunnel}
- * @param sections the records produced by the {@link ConfigSection}s of the feature modules
+ * @param sections the settings of the feature modules; see {@link ConfigSection}
  */
 public record BackendConfig(
         Optional<Path> applicationConfigDir,

@@ -32,9 +32,9 @@ public record ClusterConfig(
         Optional<Invitation> invitation,
         Optional<InetAddress> advertiseAddress,
         int advertisePort) {
-    /** Default for a load balancer, and for seeds without a port. */
+    /** The default cluster port of a load balancer. Also used when a seed address has no port. */
     public static final int LOAD_BALANCER_PORT = 9999;
-    /** Default for a backend. It differs so that both roles can run on one machine. */
+    /** The default cluster port of a backend. Each role has its own default, so that both can run on one machine. */
     public static final int BACKEND_PORT = 10_000;
 
     /** The warning about a cluster without a secret, shown in the log, status and console. */

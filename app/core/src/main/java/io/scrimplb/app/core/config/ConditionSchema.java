@@ -129,11 +129,9 @@ final class ConditionSchema {
     }
 
     /**
-     * Returns the keys in a filter's {@code when} and {@code unless} conditions that cannot be evaluated without HTTP,
-     * such as {@code paths} or {@code methods}.
+     * Returns the keys in a filter's conditions that work only with HTTP, such as {@code paths} and {@code methods}.
      *
-     * @param named whether the client sends a host name even without HTTP, as with TLS. If so, {@code domains} can be
-     *     evaluated
+     * @param named whether the protocol provides a host name, as TLS does. If so, {@code domains} works without HTTP
      */
     static List<Key<?>> beyondConnections(Values entry, boolean named) {
         List<Values> conditions = new ArrayList<>(entry.find(UNLESS).orElse(List.of()));

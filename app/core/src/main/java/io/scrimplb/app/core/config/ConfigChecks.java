@@ -85,7 +85,7 @@ public final class ConfigChecks {
         Map<String, ValueOrigin> seen = new HashMap<>();
         for (Values application : applications) {
             // An application needs a port, an address or a directory, unless a "respond" filter answers all its
-            // requests. If its filters could not be parsed, we cannot tell, so report nothing here.
+            // requests. Skip this check if the filters could not be parsed.
             if (!application.has(target)
                     && !LocalTargetSchema.isLocal(application)
                     && application.find(SettingsSchema.OWN_FILTERS).isPresent()
@@ -186,8 +186,8 @@ public final class ConfigChecks {
     }
 
     /**
-     * Checks that the settings fit in an announcement, which load balancers would otherwise reject. Static backends are
-     * exempt because they are not announced.
+     * Checks that the settings fit in an announcement. Load balancers reject oversized settings. Static backends are
+     * not announced, so they do not need this check.
      */
     private void checkSize(Values application) {
         String settings = JsonText.of(ApplicationSchema.ownSettings(application));
@@ -306,8 +306,7 @@ public final class ConfigChecks {
     }
 
     private void checkAdmin(Values root, Optional<Role> role) {
-        // Reject an API token as the admin-token. Everyone who has that API token would get full access, whatever role
-        // it was issued for.
+        // An API token must not be reused as the admin-token. Anyone with the API token would gain full access.
         if (role.isPresent()
                 && root.is(ScrimpSchema.ADMIN_TOKEN, token -> token.startsWith(ClusterSecret.API_TOKEN_PREFIX))) {
             problems.add(

@@ -91,9 +91,9 @@ public final class ConfigLoader {
     }
 
     /**
-     * Implements {@code only-containers}, which lets a backend share a configuration file with the load balancer on its
-     * machine. The load balancer serves the configured applications, so this method removes them and {@code
-     * application-config-dir} from the backend's configuration. Applications given with {@code --app} are kept.
+     * Removes the configured applications and {@code application-config-dir} if the backend has {@code only-containers}
+     * set. Such a backend shares its configuration file with a load balancer, which already serves these applications.
+     * Applications given with {@code --app} are kept.
      *
      * <p>Call this before validation, because the removed settings may refer to files that only the load balancer can
      * read.
@@ -130,11 +130,10 @@ public final class ConfigLoader {
     }
 
     /**
-     * Loads just enough of an invalid configuration for a command to find the running process, such as the admin
-     * address and token. Errors in other keys should not stop the command: the file may have been edited since the
-     * process started, or may use variables that only that process has.
+     * Loads just enough of an invalid configuration to contact the running process, such as the admin address and
+     * token. This helps when the file was broken after the process started.
      *
-     * @param failure the exception from {@link #load}; rethrown if it concerns one of the needed keys or the whole file
+     * @param failure the exception from {@link #load}. It is rethrown if the required keys are affected
      */
     public LoadedConfig loadToLocate(LoadRequest request, ConfigException failure) throws ConfigException {
         if (failure.problems().stream()
@@ -201,8 +200,8 @@ public final class ConfigLoader {
     }
 
     /**
-     * Reports ignored configuration files in the loaded file's directory, such as a {@code scrimp.yaml} beside {@code
-     * scrimp.json}. Whoever wrote such a file probably expects it to apply.
+     * Warns about configuration files that were skipped because another file in the same directory took precedence. For
+     * example, only one of {@code scrimp.yaml} and {@code scrimp.json} is loaded.
      */
     private Stream<Problem> unread(LoadRequest request, Optional<Path> file) {
         if (file.isEmpty()
@@ -268,10 +267,10 @@ public final class ConfigLoader {
     }
 
     /**
-     * Throws the problems found so far, if there are any.
+     * Aborts loading if the configuration could not be read. Continuing would only add misleading errors about missing
+     * keys.
      *
-     * @param readable true to continue instead, so that further problems can be collected. After an unreadable file,
-     *     continuing would only add misleading errors about missing keys
+     * @param readable whether the configuration could be read
      */
     private static void failOn(ProblemList problems, boolean readable) throws ConfigException {
         if (!problems.isEmpty() && !readable) {

@@ -45,10 +45,7 @@ public final class ConfigSchema {
                 .toList();
     }
 
-    /**
-     * Returns the parsed values of each feature module's section that belongs at {@code place}. Sections that are
-     * absent from the configuration are left out.
-     */
+    /** Returns the parsed values of the configuration sections at {@code place}. Absent sections are skipped. */
     Map<ConfigSection, Values> presentSections(Place place, Values root) {
         Optional<Values> parent =
                 root.find(place == Place.BACKEND ? ScrimpSchema.BACKEND_CONFIG : ScrimpSchema.LOAD_BALANCER_CONFIG);
@@ -81,8 +78,8 @@ public final class ConfigSchema {
     /**
      * Returns the type that describes the whole configuration file, including the sections of the feature modules.
      *
-     * <p>To parse a file, use {@link ScrimpSchema#ROOT} and {@link #typeOf} instead. This type contains copies of some
-     * {@code Key} objects, so looking up a parsed value by the original constant would fail.
+     * <p>Do not parse files with this type. It contains copies of some {@code Key} constants, so lookups with the
+     * original constants would fail. Use {@link ScrimpSchema#ROOT} and {@link #typeOf} instead.
      */
     ObjectType root() {
         return root;
@@ -104,7 +101,7 @@ public final class ConfigSchema {
         return key == ScrimpSchema.LOAD_BALANCER_CONFIG ? loadBalancer : key.type();
     }
 
-    /** Returns whether the key with the given full name holds a secret, whose value must not appear in messages. */
+    /** Returns whether the setting at {@code path} is a secret. Secrets must not appear in messages. */
     public boolean isSecret(String path) {
         return isSecret(root, "", path.replaceAll("\\[[0-9]+]", ""));
     }

@@ -17,8 +17,8 @@ import java.util.Optional;
  */
 public interface ConfigSection {
     /**
-     * The position of a section among the common configuration keys. Sections with the same position are listed and
-     * checked in module order. Warnings are reported in the order of these constants.
+     * The position of a section within the configuration. Sections at the same position are listed and checked in the
+     * order of their modules. Warnings are reported in the order of these constants.
      */
     enum Place {
         /** A section that is listed at the end of {@code load-balancer-config}. */
@@ -47,10 +47,10 @@ public interface ConfigSection {
     }
 
     /**
-     * Returns the key under which this section is written in the configuration file.
+     * Returns this section's key in the configuration file.
      *
-     * <p>The key usually holds an object, which is passed to the other methods as {@code section}. If the key holds a
-     * list, they receive the parent object instead, and look up the list in it.
+     * <p>The key's value is passed to the other methods as {@code section}. If the value is a list, the enclosing
+     * object is passed instead.
      */
     Key<?> key();
 
@@ -59,7 +59,7 @@ public interface ConfigSection {
     }
 
     /**
-     * Reports values that contradict each other. Invalid values have already been reported, and are missing here.
+     * Reports values that contradict each other. Individually invalid values have already been reported and removed.
      *
      * @param root the whole configuration
      */
@@ -80,8 +80,8 @@ public interface ConfigSection {
     }
 
     /**
-     * Returns whether a load balancer applies changes to this section on reload. Otherwise the reload reports that a
-     * restart is needed.
+     * Returns true if changes to this section take effect on reload, or false if they require a restart of the load
+     * balancer.
      */
     default boolean isReloadable() {
         return false;

@@ -22,13 +22,11 @@ import java.util.Set;
 /** Warns about values that are valid but have no effect, or are less secure than most users want. */
 public final class ConfigWarnings {
     /**
-     * An IPv4 network with a shorter prefix must include public addresses, because the largest private network is
-     * 10.0.0.0/8.
+     * The prefix length of the largest private IPv4 network, 10.0.0.0/8. Any larger network includes public addresses.
      */
     private static final int SHORTEST_IPV4_PREFIX = 8;
     /**
-     * An IPv6 network with a shorter prefix must include public addresses, because the largest private network is
-     * fc00::/7.
+     * The prefix length of the largest private IPv6 network, fc00::/7. Any larger network includes public addresses.
      */
     private static final int SHORTEST_IPV6_PREFIX = 7;
 
@@ -108,7 +106,7 @@ public final class ConfigWarnings {
         return lines;
     }
 
-    /** Adds a warning, which is one line that begins with the full name of its key. */
+    /** Adds a one-line warning. The text must begin with the full name of the affected configuration key. */
     public void add(String warning) {
         warnings.add(warning);
     }
@@ -144,9 +142,8 @@ public final class ConfigWarnings {
     }
 
     /**
-     * Warns about {@code auth} filters that cannot use the login they refer to. This is deliberately not an error. An
-     * error would make a reload keep the old configuration, in which the application may have no {@code auth} filter at
-     * all.
+     * Warns if an {@code auth} filter refers to a missing or unsuitable login. Treating this as an error would be less
+     * safe: the reload would fail, and the old configuration might leave the application unprotected.
      */
     private void checkLogins(List<LoginConfig> logins, Values owner, Key<List<Values>> filters, List<String> hosts) {
         for (Values entry : owner.need(filters)) {

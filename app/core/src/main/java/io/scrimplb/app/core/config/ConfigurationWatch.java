@@ -12,10 +12,7 @@ import java.util.Optional;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 
-/**
- * Reloads the configuration and reports the problems that prevent the configuration file from taking effect.
- * Thread-safe.
- */
+/** Reloads the configuration file. If the file's settings cannot take effect, reports why. Thread-safe. */
 public final class ConfigurationWatch {
 
     private static final int MAX_ERRORS = 3;
@@ -70,9 +67,10 @@ public final class ConfigurationWatch {
     }
 
     /**
-     * Validates the configuration file if it has been edited, so that errors are reported before the next reload.
-     * Nothing is applied. Call this periodically: to avoid reading a half-written file, it waits until two consecutive
-     * calls see the same size and modification time.
+     * Validates the configuration file if it has changed, without applying it. Call this periodically, so that errors
+     * are reported before the next reload.
+     *
+     * <p>To avoid reading a half-written file, validation is delayed until the file is unchanged between two calls.
      */
     public void check() {
         if (file.isEmpty() || !loading.tryLock()) {

@@ -17,11 +17,11 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.util.Set;
 
 /**
- * Opens a file only if it is inside a given directory. Without this check, a user who can write to the directory could
- * add a link to a file that only this process may read, and then see the file's content quoted in error messages.
+ * Opens a file only if it is inside a given directory. Otherwise, a user with write access to the directory could add a
+ * link to a secret file. Error messages could then reveal that file's content.
  *
- * <p>Symbolic links within the directory are followed, because Kubernetes mounts config maps that way. Hard links need
- * no check: Linux lets users create them only for files that they can read and write themselves
+ * <p>Symbolic links that stay within the directory are followed, because Kubernetes mounts config maps that way. Hard
+ * links need no check, because Linux lets users hard-link only files that they can already access
  * (fs.protected_hardlinks).
  */
 public final class ContainedFile {
@@ -66,8 +66,8 @@ public final class ContainedFile {
     }
 
     /**
-     * Resolves links. The error is the same for a link that leads out of the directory and one that leads nowhere, so
-     * that it does not reveal which files exist elsewhere.
+     * Resolves symbolic links. Broken links and links that leave the directory cause the same error. Different errors
+     * would reveal which files exist outside the directory.
      */
     private static Path resolve(Path root, Path file) throws IOException {
         boolean link = Files.isSymbolicLink(file);
@@ -109,10 +109,10 @@ public final class ContainedFile {
     }
 
     /**
-     * Opens a directory one path component at a time without following links, so that a link inserted after the path
-     * was checked cannot be exploited.
+     * Opens a directory one path component at a time, without following links. This defeats an attacker who inserts a
+     * link after the path has been checked.
      *
-     * @param directory {@code root} or a path under it that contains no symbolic links
+     * @param directory {@code root} or a directory below it. The path must contain no symbolic links
      */
     public static DirectoryStream<Path> openDirectory(Path root, Path directory) throws IOException {
         DirectoryStream<Path> open = Files.newDirectoryStream(root);

@@ -21,20 +21,22 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * Scans an application directory repeatedly and reads only files that have changed. Not thread-safe.
+ * Scans an application directory repeatedly, reading only changed files. Not thread-safe.
  *
- * <p>If a file becomes invalid, its last valid applications stay online. The file may just be half written, so its
- * errors are reported only after it has been unchanged for {@link #SETTLE}.
+ * <p>Deleting a file removes its applications. In contrast, applications stay online if their file becomes invalid.
+ * They also stay online if the whole directory disappears, for example after an unmount.
  *
- * <p>The applications also stay online if the whole directory disappears or is replaced by an empty one, as after an
- * unmount. Deleting an application's file does remove it.
+ * <p>An invalid file may just be half written, so errors are reported only after the {@link #SETTLE} delay.
  */
 final class DirectoryScan {
-    /** An invalid file that is unchanged for this long is assumed to be completely written. */
+    /**
+     * How long an invalid file must stay unchanged before its errors are reported. Until then, the file may just be
+     * half written.
+     */
     static final Duration SETTLE = Duration.ofMillis(500);
     /**
-     * The coarsest file timestamp resolution that we expect. Two writes this close together may get the same timestamp,
-     * so a file that was modified this recently is always read again.
+     * The timestamp resolution of some file systems. A file modified more recently than this is always reread, because
+     * it could change without getting a new timestamp.
      */
     static final Duration TIME_PRECISION = Duration.ofSeconds(2);
 
@@ -45,8 +47,8 @@ final class DirectoryScan {
     static final Duration MISSING_GRACE = Duration.ofSeconds(5);
 
     /**
-     * Maximum number of characters kept in memory for the last valid versions of files that are now invalid. These old
-     * versions do not count towards the directory's size limit, so they need a limit of their own.
+     * Maximum total length of the backup copies of files. When a file becomes invalid, a copy of its last valid text
+     * stays in memory.
      */
     static final int MAX_OUTDATED_CHARS = ApplicationDirectory.MAX_BYTES;
 
@@ -62,7 +64,7 @@ final class DirectoryScan {
     /**
      * Creates a scanner.
      *
-     * @param beforeRestart the {@link #validTexts} saved by the previous process
+     * @param beforeRestart the last valid text of each file, keyed by path, as saved by the previous process
      */
     DirectoryScan(ApplicationDirectory directory, Clock clock, Map<String, String> beforeRestart) {
         this.beforeRestart = beforeRestart;
@@ -108,16 +110,17 @@ final class DirectoryScan {
         forgetTextsBeyondLimit();
         first = false;
         beforeRestart = Map.of();
-        // Record the directory's identity (its inode) only after a successful listing. A network share may first fail
-        // and then be unmounted. The old identity lets us recognize the empty mount point as a different directory,
-        // rather than conclude that all files were deleted.
+        // Keep the directory's last known inode if the listing failed. The inode lets a later scan distinguish an
+        // unmounted network share from a directory whose files were all deleted.
         identity = listing.complete() ? listing.identity() : identity;
         return combined(listing.complete() || !hasApplications() ? listing.problems() : withHint(listing.problems()));
     }
 
     /**
-     * Limits the memory used to remember the last valid text of files that are now invalid. If a file's text is
-     * discarded, its applications keep running but cannot be restored after a restart.
+     * Limits the memory used for backup copies of files.
+     *
+     * <p>When a file becomes invalid, a copy of its last valid content is kept for use after a restart. If this method
+     * discards the copy, the file's applications run only until the next restart.
      */
     private void forgetTextsBeyondLimit() {
         long chars = 0;
@@ -193,8 +196,8 @@ final class DirectoryScan {
         boolean same = before.isPresent() && before.get().stamps().equals(stamps);
         boolean maybeChanged = stamps.stream()
                 .anyMatch(stamp -> Duration.between(stamp.modified(), now).abs().compareTo(TIME_PRECISION) < 0);
-        // Reread an invalid file even if it is unchanged. The error may lie in a file that it refers to, and that file
-        // may have been fixed.
+        // Always reread an invalid file. The operator may have fixed the error by changing a different, referenced
+        // file.
         boolean good = before.isPresent() && before.get().latest().problems().isEmpty();
         FileReading latest = same && good && !maybeChanged ? before.get().latest() : directory.read(file);
         if (!latest.named().equals(named)) {
@@ -221,9 +224,11 @@ final class DirectoryScan {
     }
 
     /**
-     * Decides what to serve for a file that has problems. The file may be half written, so nothing changes until it has
-     * been stable for {@link #SETTLE}. After that, the problems are reported and the last valid content stays in use. A
-     * file that only lacks an error page is still usable, so its new content is served.
+     * Decides which content to use for a file with errors.
+     *
+     * <p>The file may be half written, so nothing changes during the {@link #SETTLE} delay. After the delay, the errors
+     * are reported and the last valid content stays in use. However, if the only problem is a missing error page, the
+     * new content is used.
      */
     private KnownFile settle(List<Stamp> stamps, FileReading latest, FileReading inForce, Instant since, Instant now) {
         if (!first && Duration.between(since, now).compareTo(SETTLE) < 0) {

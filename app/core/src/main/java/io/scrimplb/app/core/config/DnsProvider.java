@@ -4,7 +4,10 @@ import io.scrimplb.app.model.schema.HostPort;
 import java.net.URI;
 import java.nio.file.Path;
 
-/** A service or program that keeps DNS records for Scrimp LB: ACME challenges, or the addresses of the load balancers. */
+/**
+ * An external service or program that manages DNS records. It is used to publish ACME challenges and load balancer
+ * addresses.
+ */
 public sealed interface DnsProvider {
 
     /**

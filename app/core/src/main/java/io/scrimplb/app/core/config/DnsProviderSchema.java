@@ -19,7 +19,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** The keys that say how to reach a DNS provider. {@code dns.update} and {@code acme.dns} share them. */
+/**
+ * The configuration keys for accessing a DNS provider. Used in both the {@code dns.update} and {@code acme.dns}
+ * sections.
+ */
 public final class DnsProviderSchema {
     /** A Base64-encoded secret. As with {@code BEARER}, error messages never quote the value. */
     private static final ScalarType<String> BASE64 = new ScalarType<>("Base64", text -> {

@@ -97,7 +97,7 @@ final class DocumentSchema {
     private static final ObjectType STATIC_BACKEND =
             ApplicationSchema.withCommon(ApplicationSchema.NAME, LoadBalancerSchema.ADDRESSES);
 
-    /** The type of the documents of each kind. */
+    /** The schema for each kind of document. */
     static final Map<String, ObjectType> KINDS = kinds();
 
     private DocumentSchema() {}
@@ -120,8 +120,8 @@ final class DocumentSchema {
     }
 
     /**
-     * Returns the type of a key in a document. Documents cannot refer to files, because files differ between load
-     * balancers and operators may not be allowed to read them.
+     * Returns the type of a key in a shared document, where CA certificates must be given inline. File references are
+     * not allowed: each load balancer has different files, and the document's author may have no right to read them.
      */
     static ValueType<?> typeOf(Key<?> key, Values siblings) {
         return key.equals(ApplicationSchema.CA) ? PemTypes.INLINE_AUTHORITIES : key.type();

@@ -95,8 +95,8 @@ final class EnvironmentLayer {
      */
     Mapping read(Set<String> referenced) {
         Mapping layer = Mapping.empty(ValueOrigin.DEFAULT);
-        // Process the variables in name order. SCRIMP_A_B, which sets one key, then overrides SCRIMP_A, which sets the
-        // whole object.
+        // Process the variables in name order, so that a single key (SCRIMP_A_B) overrides the enclosing object
+        // (SCRIMP_A).
         for (Map.Entry<String, String> variable : new TreeMap<>(environment).entrySet()) {
             String name = variable.getKey();
             if (!name.startsWith(PREFIX) || variable.getValue().isEmpty() || isNoKey(name, variable.getValue())) {
@@ -154,8 +154,8 @@ final class EnvironmentLayer {
     }
 
     /**
-     * Formats the value of a {@code _FILE} variable for an error message. For a secret, a value that does not look like
-     * a path is omitted, because the user may have put the secret itself in the variable by mistake.
+     * Formats the value of a {@code _FILE} variable for an error message. A user may mistakenly put a secret in the
+     * variable instead of a file name. For secret settings, the value is therefore shown only if it looks like a path.
      */
     private static String shown(String fileName, boolean secret) {
         return secret && !PLAIN_PATH.matcher(fileName).lookingAt() ? "" : " (" + QuotedText.line(fileName) + ")";

@@ -82,8 +82,8 @@ final class FilePermissionChecks {
     /** Returns the file that contains a secret, or empty if the secret comes from a variable or flag. */
     private Optional<Path> secretFile(EffectiveValue secret, Optional<Path> file) {
         if (secret.origin() instanceof ValueOrigin.InFile in) {
-            // Check that the secret really came from the configuration file. InFile is also used for JSON that was
-            // parsed from an environment variable.
+            // Despite its name, an InFile origin can also refer to JSON in an environment variable. So compare the
+            // paths.
             return file.filter(path -> path.toString().equals(in.file()));
         }
         return secret.origin() instanceof ValueOrigin.Environment variable && variable.isFile()
@@ -105,7 +105,10 @@ final class FilePermissionChecks {
         }
     }
 
-    /** Returns whether all users have the permission and can traverse all parent directories of the file. */
+    /**
+     * Returns whether every user has the given access to the file, taking the permissions of parent directories into
+     * account.
+     */
     private static boolean everybodyMay(PosixFilePermission wanted, Path file) {
         try {
             Path real = file.toRealPath();
@@ -119,15 +122,16 @@ final class FilePermissionChecks {
             }
             return true;
         } catch (IOException | UnsupportedOperationException unknown) {
-            // Errors are reported when the file is read.
+            // The permissions are unknown, so do not warn. If the file is unreadable, the code that loads it reports
+            // the error.
             return false;
         }
     }
 
     /**
-     * Returns whether the file is a secret mounted by a container platform. The platform chooses the mode, usually
-     * 0444, and the container has no other users. Docker uses a fixed directory, while Kubernetes mounts a read-only
-     * tmpfs at any path.
+     * Returns whether the file is a Docker or Kubernetes secret. Such files are usually world-readable, which is
+     * harmless in a container with no other users. Docker keeps secrets in a fixed directory, and Kubernetes keeps them
+     * on a read-only tmpfs.
      */
     private static boolean isMountedSecret(Path file) {
         try {

@@ -18,8 +18,8 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * Replaces a file that people also edit, so that it has either its old or its new text after a crash. The text is first written to a hidden
- * draft in the same directory, which {@link #close} deletes unless it was committed. Not thread-safe.
+ * Atomically replaces a user-edited file, so that a crash leaves either the old or the new text. The new text is first
+ * written to a hidden draft file in the same directory. {@link #close} deletes an uncommitted draft. Not thread-safe.
  */
 final class FileReplacement implements Closeable {
     private final Path file;
@@ -40,10 +40,10 @@ final class FileReplacement implements Closeable {
     }
 
     /**
-     * Writes the text to the temporary draft file, which gets the permissions, owner and group of the original. If
-     * there is no original, only the owner and group may read the draft, because it may contain secrets.
+     * Writes the text to a temporary file, copying the original's permissions, owner and group. If there is no
+     * original, the file is not made world-readable, because the text may contain secrets.
      *
-     * @return false if the owner or group could not be copied, so that the draft belongs to this process's user
+     * @return false if the owner or group could not be copied
      */
     boolean write(String text) throws IOException {
         // Do not follow links when setting the owner and permissions. Another user who can write to the directory could

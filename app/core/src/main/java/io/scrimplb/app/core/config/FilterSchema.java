@@ -65,7 +65,10 @@ public final class FilterSchema {
                         + QuotedText.quote(text));
     });
 
-    /** Parses a rate limit key into a header name, or into an empty string for the client's address. */
+    /**
+     * The type of the setting that identifies clients for a rate limit. The text "header:NAME" parses to the header
+     * name. The text "client" parses to an empty string.
+     */
     private static final ScalarType<String> COUNTED_BY = new ScalarType<>("client or header:NAME", text -> {
         if (text.equals(CLIENT)) {
             return "";
@@ -164,7 +167,7 @@ public final class FilterSchema {
             "Compresses text, JSON and similar content with zstd or gzip. An entry set to false disables"
                     + " compression, regardless of its position in the list.");
 
-    /** The kinds of filters. A new kind needs its key here, and a line in {@link #filters}. */
+    /** The keys of all filter kinds. When adding a kind, update both this list and {@link #filters}. */
     private static final List<Key<?>> KINDS = List.of(
             ALLOW,
             DENY,

@@ -57,8 +57,8 @@ final class InlinedFiles {
         }
 
         /**
-         * Returns the part of a file's content that may be shared. A private key stored with the certificates is left
-         * out.
+         * Extracts the content to send to other machines. From a PEM file, only the certificates are extracted, never a
+         * private key.
          */
         Optional<String> content(String file) {
             try {
@@ -90,8 +90,8 @@ final class InlinedFiles {
     }
 
     /**
-     * Creates an instance that reads only files within the given directory. Without this limit, the author of an
-     * application file could publish any file that this process can read, by naming it as an error page.
+     * Creates an instance that can read files only within {@code directory}. This keeps users from exposing a secret
+     * file by configuring it as an error page.
      */
     static InlinedFiles within(Path directory, ProblemList problems) {
         return new InlinedFiles(Optional.of(directory), problems);
@@ -146,14 +146,17 @@ final class InlinedFiles {
         if (AuthSchema.AUTH.matches(parent) && AuthSchema.CLIENT_CA.matches(key)) {
             return Optional.of(Kind.AUTHORITIES);
         }
-        // Treat a key under error-pages as a page only if it is an HTTP status. Suppose a security setting is indented
-        // here by mistake. It must fail validation, rather than be dropped as a page whose file is missing.
+        // Require the key to be an HTTP status. Suppose that a security setting is accidentally indented under
+        // error-pages. If we treated it as a page with a missing file, it would be dropped instead of failing
+        // validation.
         return ErrorPageSchema.ERROR_PAGES.matches(parent) && ErrorPageSchema.isStatus(key)
                 ? Optional.of(Kind.PAGE)
                 : Optional.empty();
     }
 
-    /** Replaces a file name with the file's content. Returns empty if an error page is skipped. */
+    /**
+     * Replaces a file name with the file's content. Returns empty if the file is an error page that cannot be loaded.
+     */
     private Optional<ConfigNode> inline(Kind kind, Scalar written, String path) {
         if (written.kind() != ConfigNode.Kind.TEXT || kind.isContent(written.text())) {
             return Optional.of(written);

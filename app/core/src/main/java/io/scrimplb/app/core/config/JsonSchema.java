@@ -15,8 +15,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Describes the configuration as a JSON Schema (draft 7, which editors know best), for completion and to mark unknown keys. It accepts
- * every valid file, and some invalid ones: only the program checks values. Not thread-safe.
+ * Generates a JSON Schema of the configuration, so that editors can complete keys and flag unknown ones. Draft 7 is
+ * used because it has the best editor support. The schema does not validate values, so it accepts some invalid files.
+ * Not thread-safe.
  */
 public final class JsonSchema {
     private static final JsonNodeFactory JSON = JsonNodeFactory.instance;

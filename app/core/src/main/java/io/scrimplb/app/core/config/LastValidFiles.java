@@ -9,9 +9,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Stores the last valid text of each application file in the state directory. When a file becomes invalid, the running
- * process keeps using its last valid text. Saving that text lets a restarted process do the same, instead of losing the
- * application or its protective settings. Not thread-safe.
+ * Keeps a backup of each application file's last valid text in the state directory. If a file is invalid at startup,
+ * the backup keeps the application running with its protective settings. Not thread-safe.
  */
 final class LastValidFiles {
     private final SavedStates files;

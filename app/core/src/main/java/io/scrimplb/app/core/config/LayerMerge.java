@@ -63,8 +63,11 @@ final class LayerMerge {
 
     /**
      * Keeps an application's security settings, such as its filters, when a flag or environment variable redefines the
-     * application. If {@code lower} has an application with the same name as {@code element}, its security settings are
-     * merged into the result. Otherwise {@code element} is returned unchanged.
+     * application.
+     *
+     * @param element the new definition
+     * @param lower the existing definitions, which are searched by application name
+     * @return the new definition, with any existing security settings merged in
      */
     private static ConfigNode keepingProtection(ConfigNode element, Sequence lower) {
         if (element instanceof Mapping application

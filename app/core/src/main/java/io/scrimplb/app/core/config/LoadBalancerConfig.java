@@ -15,16 +15,17 @@ import java.util.OptionalLong;
 /**
  * Settings for load balancers.
  *
- * @param pushPeriod how often the load balancer publishes its address, at least 1 s
- * @param pushJitter each period is longer or shorter by a random time of at most this; not negative
- * @param allowedListenPorts ports that backends may use on this load balancer; never empty
- * @param allowedDomains domains that backends may use, {@code *.example.com} allowed; empty for all
- * @param defaults settings of applications that set none themselves
- * @param transport Netty transport
- * @param trustedProxies proxies whose {@code X-Forwarded-For} and PROXY protocol headers are trusted
- * @param identityProxies proxies that may send identity headers such as {@code Remote-User}; they are among the trusted proxies
- * @param staticBackends applications on machines without a backend process; their names are unique
- * @param sections the records that the {@link ConfigSection}s of the feature modules have made
+ * @param pushPeriod how often the load balancer publishes its address; at least 1 s
+ * @param pushJitter the maximum random deviation from {@code pushPeriod}; not negative
+ * @param allowedListenPorts the ports that backends may use on this load balancer; never empty
+ * @param allowedDomains the domains that backends may use, including wildcards such as {@code *.example.com}. An empty
+ *     list allows all domains
+ * @param defaults the default settings for applications
+ * @param transport the Netty transport
+ * @param trustedProxies the proxies whose {@code X-Forwarded-For} and PROXY protocol headers are trusted
+ * @param identityProxies the trusted proxies that may also send identity headers such as {@code Remote-User}
+ * @param staticBackends the applications on machines without a backend process, each with a unique name
+ * @param sections the feature modules' settings; see {@link ConfigSection}
  */
 public record LoadBalancerConfig(
         Duration pushPeriod,
@@ -88,11 +89,11 @@ public record LoadBalancerConfig(
     /**
      * Limits that protect the load balancer from clients and applications.
      *
-     * @param headerBytes size of a request or response head in bytes, 1024 to 262144
-     * @param headerCount header lines, 1 to 1000
-     * @param connections client connections on all listeners together, at least 1
-     * @param connectionsPerClient client connections of one address, at least 1
-     * @param minDataRate bytes per second below which a client is disconnected; 0 for no limit
+     * @param headerBytes maximum size of a request or response head; 1024 to 262144
+     * @param headerCount maximum number of header lines; 1 to 1000
+     * @param connections maximum total number of client connections; at least 1
+     * @param connectionsPerClient maximum number of connections from one address; at least 1
+     * @param minDataRate minimum transfer rate in bytes per second, or 0 for none. Slower clients are disconnected
      * @param memory memory limit in bytes; empty for {@code auto}
      */
     public record Limits(

@@ -55,7 +55,7 @@ final class LoadBalancerSchema {
             new ListType<>("domains", NetworkTypes.DOMAIN),
             "Domains that backends may claim. Default: any.");
 
-    /** A transport that no longer exists. Configuration files may still name it, and then get {@code auto}. */
+    /** An obsolete value of the {@code transport} setting. It is still accepted and means {@code auto}. */
     static final String REMOVED_TRANSPORT = "io_uring";
 
     static final Key<String> TRANSPORT = Key.of(
@@ -89,7 +89,9 @@ final class LoadBalancerSchema {
             new ListType<>("host:port", STATIC_ADDRESS),
             "Addresses of the application. Host names are looked up again every few seconds. Required unless"
                     + " 'files' or 'address' is set, or a filter responds to all requests.");
-    /** The other keys of a static backend are in {@link ApplicationSchema}. */
+    /**
+     * The list of static backends. Keys that are common to all applications are defined in {@link ApplicationSchema}.
+     */
     static final Key<List<Values>> STATIC_BACKENDS = Key.of(
             "static-backends",
             new ListType<>(

@@ -42,8 +42,8 @@ public record LoadedConfig(
     }
 
     /**
-     * Returns {@link #values} with the cluster-wide application defaults from {@code shared} applied on top. Settings
-     * that {@code shared} has for individual applications are not included.
+     * Returns the effective values after applying the shared configuration. Only its defaults for all applications are
+     * applied, not its settings for individual applications.
      */
     public List<EffectiveValue> valuesWith(SharedConfig shared) {
         String section = ScrimpSchema.LOAD_BALANCER_CONFIG.name();
@@ -67,8 +67,9 @@ public record LoadedConfig(
     }
 
     /**
-     * Completes {@code own}, the effective values of one application. For each timeout that the application does not
-     * set, adds the load balancer's value.
+     * Fills in the timeouts that an application inherits from the load balancer.
+     *
+     * @param own the application's effective values, which this method modifies
      */
     public void addInheritedTimeouts(List<EffectiveValue> own) {
         String section = TimeoutSchema.OWN_TIMEOUTS.name();

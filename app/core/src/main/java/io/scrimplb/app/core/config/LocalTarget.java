@@ -10,15 +10,18 @@ import java.util.UUID;
 import java.util.stream.Stream;
 
 /**
- * The directory or Unix socket behind an application that has no port of its own. It is served by the process in which
- * it is configured. Its path is never announced to other members.
+ * A directory or Unix socket that this process serves as an application. The file system path is never announced to
+ * other members.
  */
 public sealed interface LocalTarget {
 
     /** Returns the target in configuration syntax. */
     String label();
 
-    /** Returns the directories within which the target must lie after symbolic links are resolved. */
+    /**
+     * Returns the allowed directories. The target's real path, with symbolic links resolved, must be inside one of
+     * them.
+     */
     AllowedDirs allowed();
 
     /** Returns the description of the target that is announced to load balancers. */

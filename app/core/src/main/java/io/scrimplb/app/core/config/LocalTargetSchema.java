@@ -26,8 +26,8 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Defines the keys that specify a directory, socket or address. They are allowed only in local files, not in the admin
- * API or the configuration store.
+ * Defines the configuration keys that point an application at a directory, socket or address. These keys are allowed
+ * only in local files, not in the admin API or the configuration store.
  */
 final class LocalTargetSchema {
 
@@ -176,8 +176,8 @@ final class LocalTargetSchema {
     }
 
     /**
-     * Checks that an application in {@code application-config-dir} refers only to allowed paths. Its author may have
-     * fewer permissions than this process.
+     * Checks that an application file refers only to allowed paths. Otherwise, anyone who can write to {@code
+     * application-config-dir} could use this process's permissions to expose files.
      */
     static void checkAllowed(Values application, AllowedDirs allowed, ProblemList problems) {
         for (SocketAddress address : application.find(ADDRESS).orElse(List.of())) {

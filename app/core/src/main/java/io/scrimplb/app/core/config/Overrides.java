@@ -19,17 +19,17 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Values from command-line flags, which override all other configuration sources.
+ * The values of command-line flags. Flags override all other configuration sources.
  *
- * @param join an invitation, or the load balancers to join as {@code host} or {@code host:port}, which replace the seed
- *     provider
- * @param applications additional applications; each replaces a configured application with the same name
+ * @param join an invitation, or load balancer addresses ({@code host} or {@code host:port}). Addresses replace the
+ *     configured seed provider
+ * @param applications additional applications. They override configured applications with the same name
  * @param adminAddress {@code host:port} or {@code off}
  * @param tunnel {@code on}, {@code auto} or {@code off}
  * @param docker the value of {@code --docker}, or {@link #NO_DOCKER}
  * @param onlyContainers whether {@code --only-containers} was given
- * @param acme the e-mail address for automatic certificates; setting it also accepts the CA's terms
- * @param onlyOrchestrator whether the load balancer opens no client ports and is never advertised to clients
+ * @param acme the contact email for automatic certificates. Giving an email implies accepting the CA's terms
+ * @param onlyOrchestrator whether to run only as an orchestrator, without serving clients
  */
 public record Overrides(
         List<String> join,
@@ -85,7 +85,11 @@ public record Overrides(
         return new Overrides(join, applications, adminAddress, tunnel, docker, only, acme, onlyOrchestrator);
     }
 
-    /** Validates the value of {@code --acme}, reporting errors like {@link #parseJoin}. */
+    /**
+     * Validates the value of {@code --acme}.
+     *
+     * @throws IllegalArgumentException with a one-line message if the value is invalid
+     */
     public static String parseAcme(String text) {
         if (!text.matches("[^@\\s]+@[^@\\s]+")) {
             throw new IllegalArgumentException(
@@ -106,7 +110,11 @@ public record Overrides(
         return Invitation.isMeant(text) ? text : checked(NetworkTypes.HOST_OPTIONAL_PORT, text);
     }
 
-    /** Validates the value of {@code --admin-address}, reporting errors like {@link #parseJoin}. */
+    /**
+     * Validates the value of {@code --admin-address}.
+     *
+     * @throws IllegalArgumentException with a one-line message if the value is invalid
+     */
     public static String parseAdminAddress(String text) {
         return checked(NetworkTypes.ADMIN_ADDRESS, text);
     }
@@ -121,9 +129,9 @@ public record Overrides(
     }
 
     /**
-     * Merges these overrides over the values from the file and the environment.
+     * Applies the command-line flags on top of the values from the configuration file and the environment.
      *
-     * @param role the role whose sections the flags apply to, or empty for both roles
+     * @param role the role that the flags configure, or empty for both roles
      */
     Mapping over(ConfigSchema schema, Optional<Role> role, Mapping lower) {
         Mapping below = lower;
@@ -163,10 +171,10 @@ public record Overrides(
     }
 
     /**
-     * Returns the values that the flags set in the feature modules' sections, keyed by section name.
+     * Returns the settings that command-line flags supply to feature modules, keyed by section name.
      *
-     * @param owner the role whose sections are wanted
-     * @param running the role being started, if any. The result is empty if this is the other role
+     * @param owner selects either the load balancer's or the backend's sections
+     * @param running the role being started, if any. Flags do not apply to the other role's sections
      */
     private Map<String, ConfigNode> valuesFor(ConfigSchema schema, Role owner, Optional<Role> running) {
         Map<String, ConfigNode> values = new LinkedHashMap<>();

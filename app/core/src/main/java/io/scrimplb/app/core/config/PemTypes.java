@@ -17,12 +17,13 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.security.cert.X509Certificate;
 import java.util.List;
 
-/** Types for keys that name a PEM file and need its content. */
+/** Value types for configuration settings whose content comes from a PEM file. */
 public final class PemTypes {
     /**
      * CA certificates read from a file.
      *
-     * @param pem only the certificates from the file. They are sent to the load balancers, which do not have the file.
+     * @param pem the certificates in PEM format, without any other content of the file. This text is sent to the load
+     *     balancers
      */
     public record Authorities(Path file, String pem) {}
 
@@ -92,9 +93,8 @@ public final class PemTypes {
     });
 
     /**
-     * The type for CA certificates that authenticate clients, given as inline PEM. If a configuration file gives a file
-     * name instead, {@link InlinedFiles} has already replaced the name with the content. Error messages never quote the
-     * value.
+     * Parses the CA certificates for client authentication. The value must be PEM text. {@link InlinedFiles} replaces
+     * file names with file contents beforehand. Error messages never quote the value.
      */
     static final ScalarType<List<X509Certificate>> CLIENT_AUTHORITIES = new ScalarType<>("PEM file", text -> {
         if (text.contains("PRIVATE KEY-----")) {

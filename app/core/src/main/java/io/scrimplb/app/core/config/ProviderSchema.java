@@ -75,8 +75,8 @@ public final class ProviderSchema {
     });
 
     /**
-     * A type that accepts the keys of all seed providers. Environment variables are read with this type, because the
-     * chosen provider is not known until they have been merged with the file and the flags.
+     * A type that accepts the keys of all seed providers. It is used for environment variables, which must be read
+     * before the provider is known.
      */
     public static final ObjectType ANY = anyProvider();
 

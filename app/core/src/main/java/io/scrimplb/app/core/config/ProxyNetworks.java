@@ -13,10 +13,7 @@ import java.util.stream.Stream;
  * preset list of networks.
  */
 public final class ProxyNetworks {
-    /**
-     * The addresses from which Cloudflare connects to origin servers, taken from copies of www.cloudflare.com/ips as of
-     * November 2026.
-     */
+    /** Cloudflare's source addresses as of November 2026. The list was taken from mirrors of www.cloudflare.com/ips. */
     private static final String CLOUDFLARE = """
             103.21.244.0/22 103.22.200.0/22 103.31.4.0/22 104.16.0.0/13 104.24.0.0/14 108.162.192.0/18 131.0.72.0/22
             141.101.64.0/18 162.158.0.0/15 172.64.0.0/13 173.245.48.0/20 188.114.96.0/20 190.93.240.0/20

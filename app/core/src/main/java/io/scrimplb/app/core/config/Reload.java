@@ -18,8 +18,8 @@ import org.slf4j.LoggerFactory;
  * The result of reloading the configuration.
  *
  * @param applied false if the file has an error, in which case nothing has changed
- * @param errors one-line error messages. If the reload was applied, they come from {@code application-config-dir} and
- *     {@link LoadedConfig#skipped}
+ * @param errors one-line error messages. Even a successful reload can report errors, for files in {@code
+ *     application-config-dir} or for {@linkplain LoadedConfig#skipped skipped parts} of the configuration
  * @param needRestart the keys that have changed since startup but take effect only after a restart
  */
 public record Reload(boolean applied, List<String> errors, List<String> needRestart) {
@@ -29,7 +29,7 @@ public record Reload(boolean applied, List<String> errors, List<String> needRest
     private static final String APPLICATIONS =
             ScrimpSchema.BACKEND_CONFIG.name() + "." + ScrimpSchema.APPLICATIONS.name();
 
-    /** The common keys of {@code load-balancer-config} that a load balancer reads only at its start. */
+    /** The core {@code load-balancer-config} keys that cannot be changed without a restart. */
     private static final List<String> FIXED =
             List.of("push-period", "push-jitter", "state-dir", "transport", "limits.memory");
 
@@ -102,9 +102,9 @@ public record Reload(boolean applied, List<String> errors, List<String> needRest
     }
 
     /**
-     * Decides whether a change to the value at {@code path} requires a restart.
+     * Checks whether changing a setting requires a restart.
      *
-     * @return the key to show to the operator if it does, otherwise empty
+     * @return the key to name in the restart notice, or empty if no restart is needed
      */
     private static Optional<String> fixedKey(String path, Role role, List<String> fixed) {
         if (!path.startsWith(BALANCER)) {

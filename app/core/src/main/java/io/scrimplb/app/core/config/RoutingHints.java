@@ -7,15 +7,12 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/**
- * Exposes the parts of a feature module's configuration that affect routing. It is implemented by the record of the
- * module's section.
- */
+/** A feature module's configuration record implements this interface if any of its settings affect routing. */
 public interface RoutingHints {
-    /** The name of the console's upstream. It is not a valid application name, so it cannot collide with one. */
+    /** The name of the console's upstream. No application can have this name. */
     String CONSOLE_UPSTREAM = "scrimp:console";
 
-    /** Returns the domain on which the feature serves the console. Applications cannot use this domain. */
+    /** Returns the web console's domain, if this feature configures one. Applications cannot use that domain. */
     default Optional<String> consoleDomain() {
         return Optional.empty();
     }
@@ -26,7 +23,7 @@ public interface RoutingHints {
     }
 
     /**
-     * Returns whether and where the feature orders certificates, or empty if the feature does not deal with
+     * Returns the settings for ordering certificates automatically, or empty if the feature does not deal with
      * certificates.
      */
     default Optional<TlsConfig.Ordering> certificateOrdering() {
@@ -34,8 +31,8 @@ public interface RoutingHints {
     }
 
     /**
-     * Returns the applications that the feature scales, as a map from application name to domains. Different owners may
-     * use the same application name, so the domains identify which application is meant.
+     * Maps the name of each autoscaled application to its domains. The domains tell apart applications that have the
+     * same name but different owners.
      */
     default Map<String, Set<String>> scaledApplications() {
         return Map.of();

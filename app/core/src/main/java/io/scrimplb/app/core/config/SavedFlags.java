@@ -98,8 +98,8 @@ public final class SavedFlags {
     }
 
     /**
-     * Checks that each flag still takes effect after it has been saved to the file. An environment variable can prevent
-     * this: it loses against a flag, but wins against the file.
+     * Checks that each flag will still take effect once it is saved in the file. An environment variable cannot
+     * override a flag, but it can override the file.
      */
     private static void checkNotOverridden(LoadedConfig wanted, LoadedConfig saved) throws ConfigException {
         Map<String, Set<String>> flagged = wanted.values().stream()

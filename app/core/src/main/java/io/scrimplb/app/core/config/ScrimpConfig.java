@@ -5,9 +5,10 @@ import io.scrimplb.membership.TunnelMode;
 import java.util.Optional;
 
 /**
- * The whole configuration, with defaults applied. A load balancer and a backend can share a file.
+ * The complete configuration, with defaults applied. It covers both roles, so a load balancer and a backend can use the
+ * same file.
  *
- * @param role the role that the file is for ({@code lb: true|false}); empty if it does not say
+ * @param role the role selected by the {@code lb} setting, or empty if that setting is absent
  */
 public record ScrimpConfig(
         Optional<Role> role,
@@ -22,10 +23,10 @@ public record ScrimpConfig(
     }
 
     /**
-     * Returns the tunnel mode for the given role. For a backend, see {@link #tunnel()}.
+     * Returns the tunnel mode for a role. For backends, see {@link #tunnel()}.
      *
-     * <p>A load balancer defaults to {@code auto}, so that other load balancers can reach applications on its loopback
-     * address. Without a cluster secret, its tunnels are always off.
+     * <p>For load balancers, the default is {@code auto}, which lets peers reach local applications that listen on
+     * loopback. Tunnels between load balancers require a cluster secret.
      */
     public TunnelMode tunnel(Role of) {
         if (of == Role.BACKEND) {
@@ -35,15 +36,15 @@ public record ScrimpConfig(
     }
 
     /**
-     * Returns this backend's tunnel mode. A tunnel is a connection that the backend opens and through which a load
-     * balancer sends it requests.
+     * Returns this backend's tunnel mode. With a tunnel, the backend connects to the load balancer and receives
+     * requests over that connection.
      *
-     * <p>The default is {@code off}, but {@code auto} in two cases:
+     * <p>Tunnels are off by default. The default changes to {@code auto} in two cases:
      *
      * <ul>
-     * <li>The backend has a join token. It may be on a network that the load balancers cannot reach.
-     * <li>The backend joins a secured cluster through localhost, and has no bind or advertise address. Its applications
-     * may listen only on loopback.
+     * <li>The backend uses a join token, so it might be on a network that load balancers cannot reach.
+     * <li>The backend joins through localhost, so its applications might be bound to loopback. This case requires a
+     * cluster secret, and no explicit bind or advertise address.
      * </ul>
      */
     public TunnelMode tunnel() {

@@ -26,8 +26,8 @@ import java.util.Optional;
  */
 public final class ScrimpSchema {
     /**
-     * Whether the program was installed with its systemd services. The start script of such an installation sets the
-     * system property for every command.
+     * Whether Scrimp was installed as a package with systemd services. The package's launcher script sets this system
+     * property.
      */
     public static final boolean IS_PACKAGED = Boolean.getBoolean("scrimp.packaged");
 

@@ -96,9 +96,9 @@ public final class SecretChecks {
     }
 
     /**
-     * Returns whether the cluster will require authentication. It will if a secret, join token or invitation is
-     * configured. It also will if no seed provider is set, because the process then uses a saved credential or
-     * generates a secret.
+     * Returns whether the cluster will require authentication. False only if the configuration has a seed provider but
+     * no secret, join token or invitation. Without a seed provider, the process loads or generates a credential
+     * automatically.
      */
     static boolean isClosed(Values root) {
         return Stream.of(ScrimpSchema.CLUSTER_SECRET, ScrimpSchema.JOIN_TOKEN, ScrimpSchema.INVITATION)
@@ -111,7 +111,10 @@ public final class SecretChecks {
         return secret(root, root, key);
     }
 
-    /** Returns the secret in a key of a nested object. The secret must already have been validated. */
+    /**
+     * Reads a secret from the setting {@code key} in the nested section {@code object}. The secret must already have
+     * been validated.
+     */
     public static Optional<ClusterSecret> secret(Values root, Values object, Key<String> key) {
         return object.find(key).map(text -> {
             try {

@@ -6,12 +6,14 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /**
- * Where a member finds load balancers to join, and where a load balancer publishes its address.
+ * Configures the seed source. Load balancers publish their addresses there, and other members read the addresses to
+ * join the cluster.
  *
- * @param provider type in lower case: {@code manual}, {@code file}, {@code s3}, {@code http}, {@code dns},
- *     {@code dummy}
- * @param providerConfig the keys of the provider; do not modify
- * @param resolver how the address to publish is found, such as {@code interface:eth0}; see {@code AddressResolver}
+ * @param provider one of {@code manual}, {@code file}, {@code s3}, {@code http}, {@code dns} or {@code dummy}, in lower
+ *     case
+ * @param providerConfig the provider's settings; do not modify
+ * @param resolver how a load balancer finds its own address, such as {@code interface:eth0}; see {@code
+ *     AddressResolver}
  */
 public record SeedSourceConfig(String provider, ObjectNode providerConfig, String resolver) {
     private static final Pattern LOOPBACK = Pattern.compile("(localhost|127(\\.[0-9]+){3}|\\[::1])(:[0-9]+)?|::1");

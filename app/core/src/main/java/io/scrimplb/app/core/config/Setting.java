@@ -11,12 +11,12 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * Describes one application setting, such as {@code balance}. {@link SettingsSchema} lists all of them.
+ * Describes one application setting, such as {@code balance}. See {@link SettingsSchema} for the full list.
  *
- * @param key the key in {@code load-balancer-config} that sets the default for all applications
- * @param ownKey the key with which an application sets its own value
- * @param value extracts the effective value, so that the settings of two backends can be compared
- * @param filters present only if the setting is implemented by filters
+ * @param key the key for the global default, in {@code load-balancer-config}
+ * @param ownKey the key in an application's definition
+ * @param value a getter for the effective value, used to compare the settings of two backends
+ * @param filters the filters that implement the setting, if any
  */
 record Setting(
         Key<?> key,
@@ -34,10 +34,7 @@ record Setting(
          * parent load balancers.
          */
         NOT_FOR_PARENTS,
-        /**
-         * The setting can be given only per application. Its default comes from a different key in the load balancer's
-         * configuration.
-         */
+        /** The key may appear only in an application's definition. The global default uses a different key. */
         NO_DEFAULT,
         /**
          * The setting matters for security, so it must never be lost by accident. If its value is invalid, the
@@ -48,10 +45,10 @@ record Setting(
 
     /** Determines the order of filters. Within a phase, filters run in the order of the settings table. */
     enum Phase {
-        /** Runs first, and so also sees requests that another filter rejects. */
+        /** The first phase. Its filters see every request, even one that a later filter rejects. */
         OBSERVE,
         PROCESS,
-        /** Runs last, and so counts only requests that the other filters accept. */
+        /** The last phase. Its filters count only the requests that all earlier filters have accepted. */
         LIMIT
     }
 

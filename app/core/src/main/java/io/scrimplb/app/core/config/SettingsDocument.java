@@ -10,19 +10,18 @@ import java.util.List;
 /**
  * An operator's settings for one application or for all applications.
  *
- * @param written valid values for {@link SettingsSchema#DEFAULTS}
- * @param removedFilters the names of the filters to remove from the underlying settings
- * @param complete false if the document has filters that this version cannot parse. The affected applications must not
- *     be served then, because those filters may protect them
+ * @param written the settings, which conform to {@link SettingsSchema#DEFAULTS}
+ * @param removedFilters the names of the inherited filters to remove
+ * @param complete false if this version of Scrimp cannot parse one of the filters. That filter might restrict access,
+ *     so the affected applications must not be served
  */
 public record SettingsDocument(Mapping written, List<String> removedFilters, boolean complete) {
     public static final SettingsDocument NONE =
             new SettingsDocument(Mapping.empty(ValueOrigin.DEFAULT), List.of(), true);
 
     /**
-     * Merges this document over the given settings. The document's filters are normally appended, but {@code respond}
-     * and {@code rewrite} filters are prepended. This gives them precedence, because only the first matching filter of
-     * those kinds is applied.
+     * Applies this document on top of the given settings. Most filters are appended. Filters of type {@code respond}
+     * and {@code rewrite} are prepended instead, because for these types the first match wins.
      */
     Mapping over(Mapping lower) {
         Mapping first = SettingsLayers.withFilters(
@@ -61,8 +60,8 @@ public record SettingsDocument(Mapping written, List<String> removedFilters, boo
     }
 
     /**
-     * Returns the keys in this document that need a connection and are therefore invalid for UDP applications. Keys
-     * that require HTTP are not included.
+     * Returns the settings in this document that require a connection, and so cannot be used with UDP. For settings
+     * that require HTTP, see {@code needsHttp}.
      */
     public List<String> notForUdp() {
         return SettingsSchema.names(Setting.Trait.NEEDS_CONNECTIONS).stream()

@@ -26,8 +26,8 @@ final class SettingsLayers {
     private SettingsLayers() {}
 
     /**
-     * Merges two layers. Filters are concatenated, and for all other keys the upper layer wins unless its value is
-     * null.
+     * Merges two layers of settings. Filter lists are concatenated. For other keys, a non-null value in the upper layer
+     * wins.
      */
     static Mapping merge(Mapping upper, Mapping lower) {
         Map<String, ConfigNode.Entry> all = new LinkedHashMap<>(lower.entries());
@@ -62,9 +62,9 @@ final class SettingsLayers {
     }
 
     /**
-     * Returns one filter of {@code entry} and its conditions as JSON text, for detecting duplicates.
+     * Serializes a filter and its conditions to JSON, so that duplicates can be detected.
      *
-     * @param kind the filter's key, such as {@code allow}
+     * @param kind the filter's key within {@code entry}, such as {@code allow}
      */
     private static String text(Mapping entry, String kind) {
         Map<String, ConfigNode.Entry> parts = new TreeMap<>(entry.entries());

@@ -180,7 +180,10 @@ final class SettingsSchema {
             "Also serves the application over plain HTTP, on the port that otherwise redirects to HTTPS."
                     + " Off by default.");
 
-    /** The default filters. This is the only key that an application extends rather than overrides. */
+    /**
+     * The default filters. An application's filters are appended to this list. For all other settings, the
+     * application's value replaces the default.
+     */
     static final Key<List<Values>> FILTERS =
             Key.of("filters", FilterSchema.FILTERS, "Filters applied, in order, to the requests of all applications.");
 
@@ -257,8 +260,7 @@ final class SettingsSchema {
                     Phase.OBSERVE,
                     PlainHttp.WANTED::equals,
                     wanted -> wanted ? List.of(PlainHttp.WANTED) : List.of()),
-            // The filter list is not announced to parent load balancers, which would apply the same filters to each
-            // request a second time.
+            // Do not announce filters to parent load balancers, or each request would pass the same filters twice.
             Setting.filter(
                             FILTERS,
                             Phase.PROCESS,
@@ -276,7 +278,7 @@ final class SettingsSchema {
             .<Key<?>>map(Setting::key)
             .toList();
 
-    /** The keys used to parse an application's settings after they are merged with the defaults. */
+    /** The keys for parsing an application's effective settings, which combine its own values with the defaults. */
     static final List<Key<?>> MERGED = ALL.stream().<Key<?>>map(Setting::key).toList();
 
     /** The keys of the settings as they appear in an application. */

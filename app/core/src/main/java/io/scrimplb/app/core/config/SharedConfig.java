@@ -89,8 +89,8 @@ public record SharedConfig(
     }
 
     /**
-     * Returns the names of the applications for which an operator has configured a health check. Any part of a name
-     * that identifies a tenant is removed.
+     * Returns the applications that have an operator-defined health check. The names omit the tenant, so {@code
+     * blog@example.com} is returned as {@code blog}.
      */
     public Set<String> withHealthCheck() {
         return applications.entrySet().stream()
@@ -108,11 +108,11 @@ public record SharedConfig(
     }
 
     /**
-     * Returns whether an operator has left a cluster member enabled, or has drained or disabled all its endpoints. The
-     * operator may have identified the member by either of two names, so both are looked up.
+     * Returns the state that an operator has set for a cluster member: enabled, draining or disabled. The state may be
+     * stored under either {@code host} or {@code handle}.
      *
      * @param host the name of the member's machine
-     * @param handle the name that identifies the member's current process
+     * @param handle the name of the member's current process
      */
     public AdminState member(String host, String handle) {
         return members.getOrDefault(host, AdminState.ENABLED).or(members.getOrDefault(handle, AdminState.ENABLED));

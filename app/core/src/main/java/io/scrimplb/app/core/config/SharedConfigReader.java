@@ -208,7 +208,7 @@ public final class SharedConfigReader {
         }
     }
 
-    /** Sets the name of a static backend from its document name, so that the content need not repeat it. */
+    /** Names a static backend after its document, so that the document needs no {@code name} key. */
     private static ConfigNode named(String name, ConfigNode node, ProblemList found) {
         if (!(node instanceof Mapping mapping)) {
             return node;

@@ -17,8 +17,8 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * Defines the keys for stopping an idle application. They are never announced, and neither the admin API nor the
- * configuration store accepts them.
+ * Defines the configuration keys for stopping an idle application. These settings are local: they are not sent to load
+ * balancers, and cannot be set through the admin API or the configuration store.
  */
 final class SleepSchema {
     private static final String SERVICE = ".service";
@@ -82,8 +82,8 @@ final class SleepSchema {
     }
 
     /**
-     * Checks that an application in {@code application-config-dir} refers only to an allowed unit. Its author may have
-     * fewer permissions than this process.
+     * Checks that an application file names an allowed systemd unit. Otherwise, anyone who can write to {@code
+     * application-config-dir} could use this process's permissions to start and stop services.
      */
     static void checkAllowed(Values application, List<String> allowed, ProblemList problems) {
         application

@@ -36,7 +36,10 @@ public final class SourceFile {
         return read(file, Files::newInputStream, origin, path, problems);
     }
 
-    /** Like {@link #read(Path, ValueOrigin, String, ProblemList)}, but opens the file with {@code opener}. */
+    /**
+     * Opens a file with {@code opener} and returns its text without any byte order mark. If the file cannot be read,
+     * reports a problem and returns empty.
+     */
     public static Optional<String> read(
             Path file, Opener opener, ValueOrigin origin, String path, ProblemList problems) {
         try (InputStream in = opener.open(file)) {

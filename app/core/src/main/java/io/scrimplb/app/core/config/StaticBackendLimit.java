@@ -16,10 +16,7 @@ public final class StaticBackendLimit {
     /** Heap used by a static backend with one domain and one address, after it has served its first requests. */
     private static final int BYTES = 12_000;
 
-    /**
-     * The kind of shared configuration document that defines a static backend. Each such document counts towards the
-     * limit.
-     */
+    /** The type of configuration document that defines a static backend. */
     public static final String KIND = DocumentSchema.STATIC_BACKENDS;
 
     /** Maximum number of static backends, rounded down to a multiple of 100. */

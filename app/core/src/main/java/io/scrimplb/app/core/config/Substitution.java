@@ -17,9 +17,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Replaces <code>${NAME}</code> in the values of a document with environment variables. <code>$${NAME}</code> is the
- * text
- * <code>${NAME}</code> itself. A variable that is not set is an error, because an empty secret would be dangerous. Not
+ * Expands environment variables, written as <code>${NAME}</code>, in a document's values. To prevent expansion, write
+ * <code>$${NAME}</code>. An unset variable is an error, because it could otherwise produce an empty secret. Not
  * thread-safe.
  */
 public final class Substitution {
@@ -51,8 +50,8 @@ public final class Substitution {
     }
 
     /**
-     * Creates a substitution that reports every variable as an error, for files whose authors must not read the
-     * environment.
+     * Creates an instance that rejects all variable references. Use it for untrusted files, which must not have access
+     * to the environment.
      */
     public static Substitution withoutEnvironment(ProblemList problems) {
         return new Substitution(Optional.empty(), path -> false, problems);

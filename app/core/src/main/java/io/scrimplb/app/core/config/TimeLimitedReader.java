@@ -12,11 +12,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * Reads files, or looks up names, with a time limit. Each operation runs on its own thread, which is abandoned if it
- * takes too long.
+ * Runs file reads and name lookups with a timeout. Each operation gets its own thread, which is abandoned on timeout.
  *
- * <p>This protects against named pipes: opening one blocks until somebody writes to it, and Java has no non-blocking
- * open. Checking the file type first is not enough, because a pipe may replace the file after the check.
+ * <p>The timeout protects against named pipes, on which {@code open} can block forever. Checking the file type is not
+ * enough, because the file could be swapped for a pipe after the check.
  */
 public final class TimeLimitedReader {
     /**

@@ -9,10 +9,10 @@ import java.util.Optional;
  * The TLS settings for client connections.
  *
  * @param certificates the certificate files; the first is the default
- * @param ordering whether and where certificates are ordered automatically
- * @param stateDirectory where ordered certificates are stored; empty for the default
- * @param redirect the port that redirects to https
- * @param plainPorts the listen ports that use plain HTTP even if there are certificates
+ * @param ordering the settings for obtaining certificates through ACME
+ * @param stateDirectory where ACME certificates are stored; empty for the default
+ * @param redirect the port that redirects to HTTPS
+ * @param plainPorts the listen ports that never use TLS
  * @param http2 whether clients may use HTTP/2, with or without TLS
  * @param http3 whether clients may use HTTP/3 on TLS ports
  */
@@ -39,8 +39,8 @@ public record TlsConfig(
     }
 
     /**
-     * Returns this configuration with automatic certificates turned on, if {@code defaults/acme} in the shared
-     * configuration enables them.
+     * Returns these settings with the shared {@code defaults/acme} document applied. That document can turn on
+     * automatic certificates.
      */
     public TlsConfig with(SharedConfig shared) {
         if (shared.acmeEmail().isEmpty()) {
@@ -50,7 +50,7 @@ public record TlsConfig(
         return new TlsConfig(certificates, on, stateDirectory, redirect, plainPorts, http2, http3);
     }
 
-    /** Returns a copy that takes its settings for automatic certificates and its state directory from {@code other}. */
+    /** Returns a copy with the ACME settings and the state directory taken from {@code other}. */
     public TlsConfig withOrderingOf(TlsConfig other) {
         return new TlsConfig(certificates, other.ordering, other.stateDirectory, redirect, plainPorts, http2, http3);
     }
@@ -61,9 +61,9 @@ public record TlsConfig(
     }
 
     /**
-     * The settings for automatic certificates that are visible to all modules.
+     * The ACME settings that other modules need to know.
      *
-     * @param email the contact address given to the CA; empty if no certificates are ordered
+     * @param email the contact address for the CA; empty if ACME is off
      * @param authorityHost the CA's host name; empty for Let's Encrypt
      */
     public record Ordering(Optional<String> email, Optional<String> authorityHost) {
@@ -71,9 +71,9 @@ public record TlsConfig(
     }
 
     /**
-     * The port that redirects to https.
+     * The port that redirects HTTP requests to HTTPS.
      *
-     * @param port 1 to 65535 with {@link Way#PORT}, otherwise 0
+     * @param port the configured port number, or 0 if the redirect is off or uses the default port
      */
     public record Redirect(Way way, int port) {
         /** Port 80, or 8080 if this user may not bind port 80. */
@@ -90,10 +90,10 @@ public record TlsConfig(
     }
 
     /**
-     * A certificate in files.
+     * The paths of a certificate's PEM files.
      *
-     * @param chain PEM file with the certificate and its intermediates
-     * @param key PEM file with the private key
+     * @param chain the file with the certificate and its intermediates
+     * @param key the file with the private key
      */
     public record Certificate(Path chain, Path key) {}
 }

@@ -14,8 +14,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Defines and validates the configuration keys for TLS on client connections. Every {@code balancer} parameter holds
- * the parsed values of {@code load-balancer-config}.
+ * Defines and validates the configuration keys for TLS on client connections. In this class, a parameter named {@code
+ * balancer} is the parsed {@code load-balancer-config} section.
  */
 public final class TlsSchema {
     private static final int HTTP_PORT = 80;
@@ -85,14 +85,18 @@ public final class TlsSchema {
             .defaultsTo("false");
 
     /**
-     * The type of the document {@code defaults/acme}, which enables automatic certificates. The ACME module uses the
-     * same keys in the configuration file.
+     * The schema of the {@code defaults/acme} document, which enables automatic certificates. The same keys are
+     * available in the configuration file.
      */
     static final ObjectType ACCOUNT = ObjectType.optional(ACCOUNT_EMAIL, ACCOUNT_TERMS);
 
     private TlsSchema() {}
 
-    /** Returns the TLS keys, including the keys of the sections that provide certificates. */
+    /**
+     * Returns the configuration keys for TLS.
+     *
+     * @param sections additional keys from modules that provide certificates
+     */
     static List<Key<?>> keysWith(List<Key<?>> sections) {
         List<Key<?>> keys = new ArrayList<>(List.of(TLS_CHAIN, TLS_KEY, CERTIFICATES));
         keys.addAll(sections);
@@ -121,8 +125,8 @@ public final class TlsSchema {
     }
 
     /**
-     * Checks that port 443 is not listed in {@code plain-ports} while clients are redirected to HTTPS. Call this if
-     * automatic certificates are enabled, because they turn on TLS even without certificate files.
+     * Reports an error if clients are redirected to HTTPS but port 443 is listed in {@code plain-ports}. Call this when
+     * automatic certificates are enabled.
      */
     public static void checkPortsForOrdering(Values balancer, ProblemList problems) {
         // If certificate files are configured, check() has already run this test, so avoid reporting the problem twice.
@@ -164,9 +168,8 @@ public final class TlsSchema {
     }
 
     /**
-     * Returns whether this load balancer will always listen for plain HTTP on some port. It does if it redirects HTTP
-     * to HTTPS, or if a static backend uses a plain HTTP port. Ports requested by backends do not count, because a
-     * backend may leave at any time.
+     * Returns whether a plain HTTP port is always open, either for the HTTPS redirect or for a static backend. Ports
+     * opened for cluster members are temporary and do not count.
      */
     public static boolean answersPlainHttp(Values balancer) {
         return redirects(balancer)

@@ -26,8 +26,8 @@ public final class TokenFlags {
     /** Allows all domains. */
     public static final List<String> ANY_DOMAIN = List.of();
     /**
-     * Allows all ports. This is an explicit range rather than an empty list, because a token with no restrictions at
-     * all would be mistaken for a member that knows the cluster secret and is fully trusted.
+     * Allows all ports. Do not use an empty list for this: a token without any restrictions would look like a fully
+     * trusted member.
      */
     public static final List<PortRange> ANY_PORT = List.of(PortRange.ALL);
 
@@ -69,7 +69,7 @@ public final class TokenFlags {
         return List.copyOf(addresses);
     }
 
-    /** Returns the domains, ports and addresses that a token permits, given the values of the corresponding flags. */
+    /** Parses the flags that restrict a token to certain domains, ports and addresses. */
     public static Claims claims(Optional<String> domains, Optional<String> ports, Optional<String> addresses) {
         return new Claims(
                 domains.map(TokenFlags::domains).orElse(ANY_DOMAIN),
@@ -77,7 +77,7 @@ public final class TokenFlags {
                 addresses.map(TokenFlags::addresses).orElse(List.of()));
     }
 
-    /** Checks the name of an invitation or a join token, which may be empty. */
+    /** Validates the name of an invitation or join token. An empty name is allowed. */
     public static void checkName(String name) {
         if (!name.matches("|[A-Za-z0-9][A-Za-z0-9._-]{0,63}")) {
             throw new IllegalArgumentException("the name must consist of 1 to 64 letters, digits and . _ -");

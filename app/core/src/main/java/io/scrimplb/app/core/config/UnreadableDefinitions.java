@@ -24,13 +24,13 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Extracts names, domains and paths from invalid application definitions. The load balancer blocks those routes, so
- * that their requests do not reach another application.
+ * Extracts names, domains and paths from invalid application definitions. The load balancer blocks the extracted
+ * routes, so that requests do not end up at the wrong application.
  *
- * <p>The text does not need correct syntax: quotes are ignored, brackets and colons may be missing, and keys may be
- * misspelt. Anything unrecognisable is skipped. A text without a recognisable domain or path blocks nothing.
+ * <p>The parser is lenient. It ignores quotes, tolerates missing punctuation and misspelt keys, and skips anything that
+ * it cannot recognise. If it finds no domain or path, nothing is blocked.
  *
- * <p>Sometimes a path is recognised, but its domain may have been in the skipped text. The result then includes {@link
+ * <p>If the parser finds a path but may have missed the domain, it reports the domain as {@link
  * Application#UNKNOWN_DOMAIN}.
  */
 public final class UnreadableDefinitions {
@@ -61,7 +61,7 @@ public final class UnreadableDefinitions {
             "prefix",
             PATHS);
 
-    /** The keys that a misspelt key is compared with. */
+    /** The known keys, used to guess what a misspelt key means. */
     private static final List<String> KEYS = Stream.of(
                     ApplicationSchema.APPLICATION.keys().stream().map(Key::name),
                     SYNONYMS.keySet().stream().sorted(),
@@ -73,10 +73,10 @@ public final class UnreadableDefinitions {
     private static final Set<String> CONDITIONS = Set.of("when", "unless");
 
     /**
-     * One level of nesting: a key or an opening bracket whose value is still being read.
+     * One level of nesting, opened by a key or a bracket.
      *
-     * @param meaning the configuration key that values at this level are taken to belong to, such as {@code domains};
-     *     empty to ignore them
+     * @param meaning the configuration key that receives this level's values, such as {@code domains}; empty if the
+     *     values are ignored
      */
     private record Level(String token, int column, String meaning) {
         boolean isKey() {
@@ -118,11 +118,11 @@ public final class UnreadableDefinitions {
     }
 
     /**
-     * Extracts the routes from a container's invalid labels.
+     * Extracts the routes from a container's invalid labels. If no route is recognisable, the path {@code /} on any
+     * host is assumed.
      *
      * @param labels the labels, without the prefix {@code scrimp.}
-     * @return a {@linkplain ApplicationDefinition#closed placeholder application} for blocking those routes. If no
-     *     route is recognisable, it has the path {@code /} on any host
+     * @return a placeholder application for blocking the routes; see {@link ApplicationDefinition#closed}
      */
     public static ApplicationDefinition inLabels(Map<String, String> labels, String name) {
         UnreadableDefinitions reader = new UnreadableDefinitions(name);
@@ -148,8 +148,8 @@ public final class UnreadableDefinitions {
                 firstInLine = true;
             } else if (matcher.group("comment") == null) {
                 if (yaml && firstInLine) {
-                    // Treat a list dash as indented one column further, because YAML lets it line up with its parent
-                    // key.
+                    // In YAML, a list item's dash may be in the same column as its parent key. Add 1 so that the item
+                    // counts as nested.
                     int inside = token.equals("-") ? column + 1 : column;
                     levels.removeIf(level -> level.column() >= inside);
                 }

@@ -1,20 +1,21 @@
 /**
- * The configuration of Scrimp LB: the loader, and the keys that belong to no feature module.
+ * Loads the configuration and defines its core keys. Feature modules add their own keys through {@link ConfigSection},
+ * and {@link ConfigSchema} combines all keys.
  *
- * <p>A feature module declares its own keys in a {@link ConfigSection}, and {@link ConfigSchema} joins them with those of this package.
- * To add a key, here or in a section, edit two files:
+ * <p>To add a key:
+ *
  * <ol>
- *   <li>The record that holds its value, such as {@link LoadBalancerConfig}.
- *   <li>The schema beside it, such as {@code LoadBalancerSchema}: declare the key with its type, default and help text, add
- *       it to the list of its object, and read it in {@code toConfig}.
+ * <li>Add a component to a configuration record, such as {@link LoadBalancerConfig}.
+ * <li>Declare the key in the matching schema, such as {@code LoadBalancerSchema}. Add it to the parent object's key
+ * list, and read it in {@code toConfig}.
+ * <li>Run {@code ConfigReferenceTest} with {@code -Dscrimp.write-pages} to regenerate the reference page.
  * </ol>
  *
- * <p>The environment variables, {@code config show} and error messages then know the key. {@code ConfigReferenceTest}
- * with {@code -Dscrimp.write-pages} writes {@code docs/reference/configuration.md}. Rules that concern several common keys are in
- * {@link ConfigChecks}, and {@link ConfigWarnings} warns about valid but doubtful values. A section does both for its own keys.
+ * <p>The key's environment variable and {@code config show} output then work automatically.
  *
- * <p>{@link ConfigLoader} loads the configuration. {@link ApplicationDirectoryWatcher} watches the directory with the
- * application files. The package {@link io.scrimplb.app.model.schema} reads and converts files; it knows none of these keys.
+ * <p>The entry point is {@link ConfigLoader}. {@link ConfigChecks} validates combinations of core keys, and {@link
+ * ConfigWarnings} flags questionable values. {@link ApplicationDirectoryWatcher} watches the application files. Generic
+ * parsing is in {@link io.scrimplb.app.model.schema}.
  */
 @NullMarked
 package io.scrimplb.app.core.config;

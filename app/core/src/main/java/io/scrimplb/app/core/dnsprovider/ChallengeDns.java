@@ -29,16 +29,16 @@ public final class ChallengeDns {
     private static final Duration PROVIDER_LIMIT = Duration.ofMinutes(5);
 
     /**
-     * How long to wait for a challenge record to appear when the cluster's own name servers serve it. That normally
-     * takes about a second, so a timeout means that the name is not delegated to those servers.
+     * How long to wait for a challenge record when using the cluster's built-in name servers. The record normally
+     * appears in about a second, so a timeout indicates a missing DNS delegation.
      */
     private static final Duration BUILT_IN_LIMIT = Duration.ofMinutes(1);
 
     private static final Duration PAUSE = Duration.ofSeconds(2);
 
     /**
-     * Extra wait after the record becomes visible. With anycast, the CA may reach different name server instances than
-     * this load balancer does.
+     * Extra time for a record to propagate after this load balancer has seen it. With anycast DNS, the CA may query a
+     * server that does not have the record yet.
      */
     private static final Duration SPREADING = Duration.ofSeconds(5);
 
@@ -49,8 +49,7 @@ public final class ChallengeDns {
      * Specifies where DNS-01 records are created.
      *
      * @param provider the DNS provider, or empty for the cluster's own name servers
-     * @param zone a zone that is used for every record whose name lies within it. For other records, the zone is looked
-     *     up
+     * @param zone the configured zone, if any. Other zones are discovered through DNS
      * @param resolvers the resolvers to query, or empty for the system resolvers
      */
     public record Settings(Optional<DnsProvider> provider, Optional<String> zone, List<HostPort> resolvers) {}
@@ -99,11 +98,10 @@ public final class ChallengeDns {
     }
 
     /**
-     * Works out the name and zone under which the TXT record for a challenge has to be created. If {@code name} is a
-     * CNAME, the record belongs at the end of the CNAME chain.
+     * Determines the name and zone of a challenge's TXT record, following any CNAME chain that starts at {@code name}.
      *
-     * @param permitted tests whether the record may be created at that final name. The domain's owner controls the
-     *     CNAME, and could point it at somebody else's domain
+     * @param permitted tests whether the record may be created at the end of the chain. This check is needed because a
+     *     CNAME can point into somebody else's domain
      */
     public TxtRecord locate(String name, String value, Predicate<String> permitted) throws IOException {
         long start = time.nanos();
@@ -127,8 +125,8 @@ public final class ChallengeDns {
     /**
      * Returns the target of the CNAME record at {@code name}, or empty if there is none.
      *
-     * <p>With an external DNS provider, a CNAME that matches only through a wildcard such as {@code *.example.com} is
-     * ignored. The wildcard stops matching as soon as the challenge's TXT record exists.
+     * <p>Wildcard CNAMEs such as {@code *.example.com} are ignored when the DNS provider is external. A wildcard
+     * applies only to names without records, so it will stop applying once the challenge's TXT record is created.
      */
     private Optional<String> aliasOf(String name) throws IOException {
         Optional<String> alias = lookups.alias(name);

@@ -6,7 +6,7 @@ import java.util.List;
 
 /** Manages DNS records through Cloudflare's API v4. See "DNS Records" and "Zones" at developers.cloudflare.com/api. */
 record CloudflareStore(JsonApi api) implements RecordListStore {
-    /** The TTL "automatic", the only one that a proxied record can have. */
+    /** The TTL value that means "automatic". Cloudflare requires it for proxied records. */
     private static final long AUTOMATIC = 1;
 
     @Override
@@ -19,8 +19,8 @@ record CloudflareStore(JsonApi api) implements RecordListStore {
         String records = "/zones/" + zoneId(zone) + "/dns_records";
         List<JsonNode> all = named(records + "?name=" + name + "&per_page=200", name);
         boolean text = type.equals("TXT");
-        // If the name's traffic goes through Cloudflare's proxy, new records must use the proxy too. Otherwise DNS
-        // would reveal the load balancers' real addresses.
+        // If an existing record uses Cloudflare's proxy, new records must use it too. An unproxied record would reveal
+        // a load balancer's real address.
         boolean proxied =
                 !text && all.stream().anyMatch(record -> record.path("proxied").asBoolean());
         List<Entry> entries = all.stream()

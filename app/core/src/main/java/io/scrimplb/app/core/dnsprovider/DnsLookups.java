@@ -32,7 +32,10 @@ import org.xbill.DNS.Type;
 final class DnsLookups {
     private static final int DNS_PORT = 53;
 
-    /** Validates CNAME targets, which are controlled by the domain's owner and end up in URLs. */
+    /**
+     * Matches a safe CNAME target. Targets must be validated because they are untrusted input and are later used in
+     * URLs.
+     */
     private static final Pattern PLAIN_NAME = Pattern.compile("[a-z0-9_-]+(\\.[a-z0-9_-]+)+");
 
     private static final int MAX_ADDRESSES_OF_A_SERVER = 4;

@@ -53,8 +53,7 @@ record HetznerStore(JsonApi api) implements ProviderStore {
     public void add(TxtRecord record) throws IOException {
         JsonNode present = find(record.zone(), record.name(), "TXT");
         if (!contains(present, record)) {
-            // Send a TTL only if the record set does not exist yet, in which case add_records creates it. For an
-            // existing set, Hetzner would reject a different TTL.
+            // Send a TTL only for a new record set. Hetzner rejects a TTL that differs from the existing set's.
             ObjectNode body = records(record);
             act(
                     "POST",

@@ -34,7 +34,7 @@ public interface RecordStore {
      * @param addresses the addresses, or empty to delete the records
      */
     record RecordSet(String zone, String name, String type, long ttlSeconds, List<InetAddress> addresses) {
-        /** Parses an address in the provider's notation and returns it if it belongs to this set. */
+        /** Parses an IP address from the DNS provider. Returns empty unless this record set contains the address. */
         Optional<InetAddress> find(String text) {
             return IpLiteral.parse(text).filter(addresses::contains);
         }

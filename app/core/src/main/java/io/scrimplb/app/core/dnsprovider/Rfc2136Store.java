@@ -17,7 +17,10 @@ import org.xbill.DNS.TXTRecord;
 import org.xbill.DNS.Type;
 import org.xbill.DNS.Update;
 
-/** Sends dynamic updates (RFC 2136) by TCP, signed with TSIG (RFC 8945). The server applies each one atomically. */
+/**
+ * Changes DNS records through dynamic updates (RFC 2136). Each update is signed with TSIG (RFC 8945), sent over TCP,
+ * and applied atomically.
+ */
 final class Rfc2136Store implements ProviderStore {
     private final DnsProvider.Rfc2136 config;
     private final TSIG key;
@@ -62,9 +65,8 @@ final class Rfc2136Store implements ProviderStore {
     }
 
     /**
-     * Creates a DNS update that the server rejects if the name is a CNAME or is delegated to another zone. A plain
-     * update of such a name would report success, but lookups would never return the new records (RFC 2136, 3.4.2.2 and
-     * 7.18).
+     * Creates a DNS update that fails if the name is a CNAME or is delegated to another zone. Without these checks, the
+     * update would appear to succeed, but the records would never be served (RFC 2136, 3.4.2.2 and 7.18).
      */
     private static Update visibleUpdate(String zone, String name) {
         Update update = new Update(absolute(zone));

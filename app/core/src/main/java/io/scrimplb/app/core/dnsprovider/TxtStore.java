@@ -3,8 +3,8 @@ package io.scrimplb.app.core.dnsprovider;
 import java.io.IOException;
 
 /**
- * Adds and removes individual TXT values without affecting other values of the same name. Both methods are idempotent
- * and block with a timeout. Exception messages are single lines without secrets.
+ * Adds and removes DNS TXT records. Other records with the same name are left alone. Both methods are idempotent and
+ * may block until a timeout. Exception messages are single lines and contain no secrets.
  */
 public interface TxtStore {
     void add(TxtRecord record) throws IOException;

@@ -1,8 +1,9 @@
 /**
- * Writes records at the name server of a DNS provider. Two feature modules use it: {@code fleet} for the addresses of the load balancers,
- * and {@code acme} for the records of challenges, through {@link ChallengeDns}.
+ * Writes DNS records at a DNS provider. The {@code fleet} module uses this package to publish the load balancers'
+ * addresses. The {@code acme} module publishes challenge records through {@link ChallengeDns}.
  *
- * <p>To add a provider, implement {@link ProviderStore}, and add it to {@code DnsProvider} and {@code DnsProviderSchema}.
+ * <p>To add a provider, implement {@link ProviderStore} and register the provider in {@code DnsProvider} and {@code
+ * DnsProviderSchema}.
  */
 @NullMarked
 package io.scrimplb.app.core.dnsprovider;

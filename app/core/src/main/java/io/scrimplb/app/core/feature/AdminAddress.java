@@ -29,13 +29,16 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The admin address and the Unix socket of a role, with the resources that its features have registered. Thread-safe. */
+/**
+ * Serves the admin API of a load balancer or backend on a TCP address and a Unix socket. Other features register the
+ * API's resources. Thread-safe.
+ */
 public final class AdminAddress implements Feature {
     private static final Logger log = LoggerFactory.getLogger(AdminAddress.class);
 
     /**
-     * Number of additional ports tried after a backend's default port, so that several backends can share a machine
-     * without configuration.
+     * How many further ports a backend tries if its default admin port is taken. This lets several backends share a
+     * machine without configuration.
      */
     private static final int BACKEND_PORT_RANGE = 100;
 
@@ -112,8 +115,8 @@ public final class AdminAddress implements Feature {
     /**
      * Returns the configured or generated admin token.
      *
-     * <p>If a generated token cannot be saved, this method returns a random token that nobody knows. That keeps the
-     * admin API locked, whereas having no token would turn authentication off.
+     * <p>If the token file cannot be written, returns a throwaway random token, which keeps the admin API locked.
+     * Returning empty would disable authentication.
      */
     private Optional<String> token() {
         AdminConfig config = all.admin();

@@ -95,7 +95,8 @@ public interface Feature extends AutoCloseable {
     }
 
     /**
-     * Wraps the state files as a feature. It must be opened before, and stopped after, the features that use the files.
+     * Returns a feature that opens and closes the state files. It must open before any feature that uses the files, and
+     * close after all of them.
      */
     static Feature of(SavedStates files) {
         return new Feature() {

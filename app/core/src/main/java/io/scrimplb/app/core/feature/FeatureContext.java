@@ -16,8 +16,8 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 
 /**
- * Collects the resources, checks and listeners that features register when they are opened, in registration order.
- * Thread-safe.
+ * Collects the resources, checks and listeners that features register when they open. The order of registration is
+ * preserved. Thread-safe.
  */
 public final class FeatureContext {
     private static final Duration CATCH_UP_WAIT = Duration.ofSeconds(5);
@@ -45,10 +45,11 @@ public final class FeatureContext {
     }
 
     /**
-     * Adds a source of the problems shown by status, doctor, console and alerts.
+     * Registers a source of problems. The problems appear in {@code scrimp status}, {@code scrimp doctor}, the console
+     * and alerts.
      *
-     * @param source supplies the current problems, for example a {@link Problems}. It may be called on any thread and
-     *     must not block
+     * @param source supplies the current problems, and can be a {@link Problems} instance. It may be called on any
+     *     thread and must not block
      */
     public void addProblems(Supplier<List<Problem>> source) {
         problemSources.add(() -> {
@@ -62,10 +63,9 @@ public final class FeatureContext {
     }
 
     /**
-     * Adds a periodic check.
+     * Adds a periodic check, for problems that can be detected only by polling.
      *
-     * @param check polls for problems that no event signals. It runs about once a second on a shared thread, so it must
-     *     be quick
+     * @param check runs about once a second on a shared thread, so it must be quick
      */
     public void addCheck(Runnable check) {
         checks.add(check);
@@ -87,11 +87,10 @@ public final class FeatureContext {
     }
 
     /**
-     * Adds a check that tells whether a feature has received its shared state from the other load balancers.
+     * Adds a check that passes once a feature has synchronized with the other load balancers.
      *
-     * <p>While the check fails, the process reports itself as not ready, as with {@link #addReadinessCheck}. After a
-     * start or a pause of the process, clients are also held back for up to a few seconds, so that they are not served
-     * with outdated state.
+     * <p>Until then, the process reports "not ready". After startup or a process pause, client requests are also
+     * delayed for up to a few seconds, to avoid using stale state.
      */
     public void addCatchUpCheck(Supplier<List<String>> check) {
         catchUpChecks.add(check);
@@ -104,11 +103,11 @@ public final class FeatureContext {
     }
 
     /**
-     * Wraps API resources so that requests other than GET first wait until this load balancer has received the shared
-     * state from its peers. The wait lasts at most 5 seconds.
+     * Wraps API resources so that changes wait until this load balancer has received the shared state from its peers.
+     * The wait lasts at most 5 seconds. GET requests never wait.
      *
-     * <p>A new change must get a later timestamp than all existing changes. If this load balancer had not seen those
-     * yet, it could pick too early a timestamp, and an old change would override the new one.
+     * <p>A change made too early could get an older timestamp than the peers' latest change, and would then be
+     * overwritten.
      */
     public List<Resource> afterCatchUp(List<Resource> changing) {
         return changing.stream()

@@ -25,11 +25,12 @@ public final class Features implements AutoCloseable {
     private volatile boolean released;
 
     /**
-     * Creates the lifecycle.
+     * Creates the lifecycle manager.
      *
      * @param all all features, in the order in which they are opened
-     * @param stopping the order for both releasing and closing
-     * @throws IllegalArgumentException if an order lacks {@link #OTHERS}
+     * @param stopping the order in which features are released and closed
+     * @throws IllegalArgumentException if {@code starting}, {@code leaving} or {@code stopping} lacks the placeholder
+     *     {@link #OTHERS}
      */
     public Features(List<Feature> all, List<Feature> starting, List<Feature> leaving, List<Feature> stopping) {
         this.all = List.copyOf(all);
@@ -66,8 +67,8 @@ public final class Features implements AutoCloseable {
     }
 
     /**
-     * Tells all features to hand their work over to other cluster members. Does nothing after {@link #release}, because
-     * a replacement process on this machine then continues the work.
+     * Tells all features to pass their work to other cluster members. Does nothing if {@link #release} has been called,
+     * because the work has then gone to a new local process.
      */
     public synchronized void leave() {
         if (!released) {

@@ -4,7 +4,9 @@ import java.util.Map;
 import java.util.concurrent.Executor;
 import sun.misc.Signal;
 
-/** A role that runs until a signal ends it. */
+/**
+ * The role that this process is running, such as load balancer or backend. It runs until a signal stops the process.
+ */
 public interface RunningRole extends AutoCloseable {
     /** Returns the essential threads for the watchdog to monitor, keyed by human-readable name. */
     default Map<String, Executor> threads() {

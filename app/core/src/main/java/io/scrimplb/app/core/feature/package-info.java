@@ -1,11 +1,11 @@
 /**
- * The life cycle of features, which are the running parts of a process.
+ * Starts and stops the components of a process, which are called features.
  *
- * <p>Each part implements {@link Feature}. When a feature opens, it registers its API resources, metrics and problems
- * with the {@link FeatureContext}. The class {@link Features} moves all features of a role through the life cycle.
+ * <p>A component implements {@link Feature}. When opened, it registers its API resources, metrics and problems with the
+ * {@link FeatureContext}. The {@link Features} class drives the life cycle of all components.
  *
- * <p>A backend lists its features itself. In a load balancer, each module adds its own features. If their order
- * matters, the module specifies a {@link FeatureOrder}.
+ * <p>A backend defines its features in one list. A load balancer collects its features from modules, which can control
+ * the ordering through {@link FeatureOrder}.
  */
 @NullMarked
 package io.scrimplb.app.core.feature;

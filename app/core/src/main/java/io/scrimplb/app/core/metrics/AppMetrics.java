@@ -2,7 +2,7 @@ package io.scrimplb.app.core.metrics;
 
 import io.scrimplb.app.core.metrics.Metrics.Descriptor;
 
-/** The metrics of the cluster, the tunnels and the shared configuration. A feature module declares its own metrics where it registers them. */
+/** The metrics for the cluster, the tunnels and the shared configuration. Feature modules declare their own metrics. */
 public final class AppMetrics {
     public static final Descriptor MESSAGES_REFUSED = new Descriptor(
             "scrimp_member_messages_refused_total", "Messages and connections that were refused on the cluster port.");

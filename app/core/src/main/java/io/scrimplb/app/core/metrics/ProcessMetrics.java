@@ -7,7 +7,10 @@ import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** Metrics of the process, with the names that all Prometheus clients use. Micrometer's own binders have other names. */
+/**
+ * Publishes process metrics under the standard Prometheus names. Micrometer's built-in process metrics use different
+ * names.
+ */
 public final class ProcessMetrics {
     private static final Path STATUS = Path.of("/proc/self/status");
     private static final String RESIDENT = "VmRSS:";

@@ -1,6 +1,6 @@
 /**
- * The Micrometer registry of a process. A feature gets {@link Metrics} from its context, and registers its own meters.
- * Labels never contain a host, a path or a client, and the number of their values is limited.
+ * The process's Micrometer registry. Each feature registers its own meters through {@link Metrics}. To keep the number
+ * of time series bounded, labels never contain hosts, paths or client addresses.
  */
 @NullMarked
 package io.scrimplb.app.core.metrics;

@@ -18,9 +18,7 @@ import java.util.stream.Collectors;
  * @param index the position of this chunk, counted from 0
  */
 record Chunk(long call, int hash, int index, int count, String text) {
-    /**
-     * Maximum length of a chunk's text. The rest of a message is reserved for the call number, hash, index and count.
-     */
+    /** Maximum length of a chunk's text. It leaves 64 characters of the message for the chunk's other fields. */
     static final int CHARS = Topic.MAX_CHARS - 64;
 
     static final Codec<Chunk> CODEC = new Codec<>(Chunk::encode, Chunk::decode);
@@ -77,8 +75,10 @@ record Chunk(long call, int hash, int index, int count, String text) {
         private final NavigableMap<Integer, Chunk> chunks = new TreeMap<>();
 
         /**
-         * Adds a chunk, and returns the whole text once all of its chunks have arrived. To limit memory use, a text is
-         * ignored if it has more chunks than {@code maxChars} characters would need.
+         * Adds a chunk, and returns the whole text once all of its chunks have arrived.
+         *
+         * @param maxChars the length limit, which is rounded up to whole chunks. Longer texts are ignored to bound
+         *     memory use
          */
         Optional<String> add(Chunk chunk, int maxChars) {
             if (chunk.count == 1) {

@@ -26,7 +26,7 @@ public record Codec<M>(Function<M, String> encoder, Decoder<M> decoder) {
         return of(JsonBinding.STANDARD, type);
     }
 
-    /** Like {@link #of(Class)}, with a custom binding for types that need conversion. */
+    /** Returns a JSON codec that uses a custom binding, for types that the standard binding cannot convert. */
     public static <M> Codec<M> of(JsonBinding binding, Class<M> type) {
         return json(message -> binding.toTree(message, type), json -> binding.fromTree(json, type));
     }

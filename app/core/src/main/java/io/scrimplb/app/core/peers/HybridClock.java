@@ -7,15 +7,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * A hybrid logical clock (Kulkarni et al., 'Logical Physical Clocks', 2014) that timestamps changes to shared state. A
- * new timestamp is always later than every timestamp that the writer has seen. Thread-safe.
+ * A hybrid logical clock (Kulkarni et al., 'Logical Physical Clocks', 2014) for ordering changes to shared state. A new
+ * timestamp is later than every timestamp that the writer has seen. Thread-safe.
  *
- * <p>Wall clocks may disagree, so each load balancer tracks the offsets of its peers' clocks and uses the clock that is
- * furthest ahead. The offsets remain in use during a network partition. Changes made on opposite sides are therefore
- * still ordered correctly.
+ * <p>Each load balancer estimates the time on its peers' clocks, and uses the latest time. The estimates keep advancing
+ * during a network partition, so changes on both sides are still ordered correctly.
  *
- * <p>Load balancers report their own wall clock time to each other, without any offset. Otherwise a wrong time would
- * keep circulating after the faulty clock had been corrected.
+ * <p>Load balancers send each other only their raw wall clock time. If they sent adjusted times, a clock error would
+ * keep circulating after it was fixed.
  */
 public final class HybridClock {
     private final InstantSource wall;
@@ -38,10 +37,10 @@ public final class HybridClock {
     }
 
     /**
-     * Returns a timestamp for a new change, in epoch milliseconds. It is the time on whichever load balancer's clock is
-     * furthest ahead, and always later than {@code knownMillis}.
+     * Returns a timestamp for a new change, in epoch milliseconds. If the load balancers' clocks disagree, the latest
+     * time is used.
      *
-     * @param knownMillis the newest timestamp that the change has to override, or 0 if there is none
+     * @param knownMillis a timestamp that the result must exceed, or 0 for none
      */
     public long after(long knownMillis) {
         long monotonic = monotonicMillis();

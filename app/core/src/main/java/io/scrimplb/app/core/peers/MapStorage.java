@@ -41,16 +41,16 @@ public final class MapStorage<V> implements TableStorage<V> {
     }
 
     /**
-     * Sets the condition under which an entry has expired. Expired entries are not accepted, and stored ones are
-     * removed whenever the table is changed or compared with a peer's copy.
+     * Sets the test for expired entries. Incoming entries are rejected if they have expired. Stored entries are tested
+     * and purged on every update and synchronization.
      */
     public void expireIf(Predicate<V> condition) {
         isExpired = condition;
     }
 
     /**
-     * Makes only the entries that match {@code condition} count towards the maximum number of entries. Other entries
-     * are accepted even if the table is full.
+     * Selects which entries count towards the size limit. Entries that do not match {@code condition} are accepted even
+     * if the table is full.
      */
     public void limitOnly(Predicate<V> condition) {
         countsTowardsLimit = condition;
@@ -88,8 +88,8 @@ public final class MapStorage<V> implements TableStorage<V> {
     }
 
     /**
-     * Merges entries into the local map without sending them. The other load balancers fetch the entries when they next
-     * compare their copy of the table with this one.
+     * Merges entries into the local map without broadcasting them. Other load balancers fetch the entries at the next
+     * synchronization.
      */
     public void merge(List<V> received) {
         boolean anyExpired = entries.values().removeIf(isExpired);

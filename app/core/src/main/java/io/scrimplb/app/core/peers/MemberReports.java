@@ -23,8 +23,8 @@ public final class MemberReports<V> implements TableStorage<V> {
     private List<V> own = List.of();
 
     /**
-     * @param codec the text of a report must fit into one message
-     * @param receiver runs on the worker for every report that arrives, even if it is unchanged
+     * @param codec encodes and decodes reports. An encoded report must fit into one message
+     * @param receiver called on the worker for every incoming report, including unchanged reports
      */
     public MemberReports(
             String name,

@@ -7,10 +7,12 @@ import java.util.function.LongSupplier;
  * running during a pause, so the local state is stale until it has been synchronized with them. Thread-safe.
  */
 public final class PauseDetector {
-    /** If this much time passes between two calls of {@code isStale}, the process is assumed to have been paused. */
+    /** The shortest gap between {@code isStale()} calls that counts as a process pause. */
     public static final long PAUSE_MILLIS = 5_000;
 
-    /** If no peer responds within this time after a pause, the load balancer continues with its existing state. */
+    /**
+     * How long to wait for the peers after a pause. On timeout, the load balancer carries on with its existing state.
+     */
     static final long LONGEST_WAIT_MILLIS = 10_000;
 
     private final LongSupplier millis;
@@ -41,8 +43,8 @@ public final class PauseDetector {
     }
 
     /**
-     * Records that the peers' changes up to {@code timeMillis} have been fetched. The local state stops being stale,
-     * unless that time lies before the end of the last pause.
+     * Records that the local state was in sync with the peers at the given time. If the last pause had ended by then,
+     * the state is no longer stale.
      */
     public synchronized void caughtUpTo(long timeMillis) {
         stale = isStale() && timeMillis < wokeAt;

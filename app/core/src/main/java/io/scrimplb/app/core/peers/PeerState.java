@@ -1,6 +1,6 @@
 package io.scrimplb.app.core.peers;
 
-/** The progress of a {@link ReplicatedTable} in fetching one peer's entries since that peer joined the cluster. */
+/** Whether a {@link ReplicatedTable} has fetched a peer's entries since the peer joined the cluster. */
 public enum PeerState {
     /** The first attempt to fetch the peer's entries is still in progress. */
     FETCHING,

@@ -13,12 +13,12 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * The local view of the load balancers in the cluster. Immutable.
+ * A snapshot of the load balancers in the cluster. Immutable.
  *
- * @param all all load balancers including the local one, oldest first
- * @param suspected the ids of unresponsive load balancers that may soon be removed
- * @param joined the peers that have joined since the watcher's previous view
- * @param left the peers that have left since the watcher's previous view
+ * @param all every load balancer, including this process, oldest first
+ * @param suspected the IDs of unresponsive load balancers that may soon be removed
+ * @param joined the peers that have joined since the previous snapshot
+ * @param left the peers that have left since the previous snapshot
  */
 public record PeerView(Member self, List<Member> all, Set<String> suspected, List<Member> joined, List<Member> left) {
     /**
@@ -49,7 +49,7 @@ public record PeerView(Member self, List<Member> all, Set<String> suspected, Lis
         return without(all, List.of(self));
     }
 
-    /** Returns the ids of {@link #others}. */
+    /** Returns the ids of the other load balancers, oldest first. */
     public List<String> otherIds() {
         List<String> ids = new ArrayList<>(all.size());
         for (Member member : all) {
@@ -60,8 +60,8 @@ public record PeerView(Member self, List<Member> all, Set<String> suspected, Lis
     }
 
     /**
-     * Returns a unique display name for each id, oldest member first. It is the host name, followed by the address if
-     * the host name is ambiguous.
+     * Maps each member ID to a unique display name, oldest member first. The display name is the host name. If two
+     * members share a host name, their addresses are appended.
      */
     public Map<String, String> displayNames() {
         Map<String, String> names = new LinkedHashMap<>();

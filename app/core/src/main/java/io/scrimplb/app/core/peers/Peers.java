@@ -29,9 +29,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The single channel for communicating with the other load balancers. It exists before the cluster is joined and drops
- * messages sent before the first view. A worker that both {@link #watch watches} and {@link Topic#subscribe subscribes}
- * receives views and messages in their original order. Thread-safe.
+ * Carries all messages to and from the other load balancers. Thread-safe.
+ *
+ * <p>Messages sent before the first cluster view arrives are dropped. Membership changes and incoming messages keep
+ * their relative order if the same worker handles both.
  */
 public final class Peers implements MembershipEvents {
     private static final Logger log = LoggerFactory.getLogger(Peers.class);
@@ -46,8 +47,8 @@ public final class Peers implements MembershipEvents {
     private volatile @Nullable PeerView view;
 
     /**
-     * Outgoing messages that wait for {@link #connect} to supply a sender. Features can learn of their peers, and start
-     * sending to them, shortly before that. This list's monitor guards both the list and {@code sender}.
+     * Messages waiting for {@link #connect}. Features may start sending as soon as the first cluster view arrives,
+     * which can be just before that call. This list also serves as the lock for itself and for {@code sender}.
      */
     private final List<Consumer<MessageSender>> early = new ArrayList<>();
 
@@ -138,7 +139,10 @@ public final class Peers implements MembershipEvents {
                 question, executor, (from, request) -> CompletableFuture.completedFuture(handler.apply(from, request)));
     }
 
-    /** Like {@link #answer}, for an asynchronous handler. Its future must eventually complete, or be cancelled to send no answer. */
+    /**
+     * Registers an asynchronous request handler. The rules of {@link #answer} apply. The handler must eventually
+     * complete or cancel the future that it returns. Cancelling sends no answer.
+     */
     public <Q, A> void answerLater(
             Question<Q, A> question, Executor executor, BiFunction<Member, Q, CompletableFuture<A>> handler) {
         subscribe(question.name(), new Responder<>(this, question, executor, handler));
@@ -164,10 +168,10 @@ public final class Peers implements MembershipEvents {
     }
 
     /**
-     * Lets a feature start lazily, when another load balancer first sends a message on its topic.
+     * Registers a callback for starting a feature on demand. It runs on the cluster thread when a message arrives for a
+     * topic that has no subscriber.
      *
-     * @param activator starts the feature. It runs on the cluster thread whenever a message arrives and {@code topic}
-     *     has no subscriber. If it subscribes, that message is still delivered
+     * @param activator the callback. If it subscribes to the topic, the message is still delivered
      */
     public void onDemand(String topic, Runnable activator) {
         activators.put(topic, activator);

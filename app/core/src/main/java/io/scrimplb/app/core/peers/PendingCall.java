@@ -25,8 +25,8 @@ final class PendingCall<Q, A> {
     private final Map<String, Chunk.Assembler> awaited = new LinkedHashMap<>();
 
     /**
-     * The members that have sent part of their answer since the request was last resent. The next resend skips them,
-     * because the rest of the answer is still on its way.
+     * The members whose answer is still arriving, meaning that a chunk has come in since the last retry. The next retry
+     * skips these members.
      */
     private final Set<String> sending = new HashSet<>();
 

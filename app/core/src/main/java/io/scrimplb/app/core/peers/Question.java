@@ -3,13 +3,13 @@ package io.scrimplb.app.core.peers;
 import java.time.Duration;
 
 /**
- * A kind of request that one load balancer sends to others with {@link Peers#ask}, and that they handle with {@link
+ * A type of request between load balancers. Send requests with {@link Peers#ask}, and register a handler with {@link
  * Peers#answer}.
  *
- * @param name matches {@code [a-z-]{1,25}}. It is also the topic of the requests, for {@link Peers#onDemand}
- * @param resendInterval how long to wait for an answer before the request is resent; zero to send it only once
- * @param maxChars maximum length of an encoded request or answer. A text that exceeds one message is sent in chunks
- * @param maxInProgress maximum number of received requests that are queued or being handled. Further requests are dropped
+ * @param name the message topic, which must match {@code [a-z-]{1,25}}; see also {@link Peers#onDemand}
+ * @param resendInterval how long to wait for an answer before resending; zero to never resend
+ * @param maxChars maximum length of an encoded request or answer. Long texts are split across messages
+ * @param maxInProgress maximum number of incoming requests in progress. Further requests are dropped
  */
 public record Question<Q, A>(
         String name, Codec<Q> requests, Codec<A> answers, Duration resendInterval, int maxChars, int maxInProgress) {
@@ -20,7 +20,10 @@ public record Question<Q, A>(
         Peers.checkTopic(name + ANSWER_SUFFIX);
     }
 
-    /** Creates a question whose requests are resent every 500 ms, and whose queue is limited only by its size in memory. */
+    /**
+     * Creates a question with default settings. Requests are resent every 500 ms. Queued requests are limited by memory
+     * use, not by number.
+     */
     public Question(String name, Codec<Q> requests, Codec<A> answers) {
         this(name, requests, answers, DEFAULT_RESEND_INTERVAL, Topic.MAX_CHARS, Integer.MAX_VALUE);
     }

@@ -17,15 +17,14 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A table of which every load balancer keeps a copy. Each load balancer accepts changes, even during a network
- * partition. The copies converge because {@link TableStorage} gives the same result in whatever order it merges
- * entries.
+ * A table that is replicated to every load balancer. Each load balancer accepts changes, even during a network
+ * partition. The copies converge because merging in {@link TableStorage} is independent of order.
  *
- * <p>This class sends changes to the peers and collects their confirmations that the changes are on disk. It also
- * fetches changes that were missed through a lost message, a restart or a pause.
+ * <p>This class sends each change to the peers, which confirm once the change is on disk. It also fetches missed
+ * changes after a lost message, a restart or a pause.
  *
- * <p>The worker supplies the clock and runs all tasks. No periodic task runs while there are no peers. Methods are
- * thread-safe unless they say that they must be called on the worker.
+ * <p>A {@code Worker} supplies the clock and runs all tasks. Periodic tasks run only while there are peers. Methods are
+ * thread-safe unless documented otherwise.
  */
 public final class ReplicatedTable<V> implements AutoCloseable {
     private final TableDefinition<V> definition;
@@ -75,11 +74,12 @@ public final class ReplicatedTable<V> implements AutoCloseable {
     }
 
     /**
-     * Starts replicating a table that has to be up to date before clients are served. The caller must include {@link
-     * #isCaughtUp} in a readiness check of its own.
+     * Starts replicating a table that must be up to date before clients are served. The caller must add {@link
+     * #isCaughtUp} to its readiness check.
      *
-     * @param isServing tests whether this load balancer already serves clients. If it does, the entries of a newly
-     *     joined peer are fetched in the background, and {@code isCaughtUp} stays true. Called on any thread
+     * <p>Once the load balancer is serving clients, it stays ready while it fetches entries from new peers.
+     *
+     * @param isServing tests whether this load balancer has started serving clients; called on any thread
      */
     public void openWithReadiness(BooleanSupplier isServing) {
         open(new TableExchange.Readiness(isServing, roster));
@@ -99,16 +99,17 @@ public final class ReplicatedTable<V> implements AutoCloseable {
     }
 
     /**
-     * Returns whether this table has fetched the changes that it missed while the process was stopped or paused. It
-     * does not wait for peers that fail to answer in time, or that join once this load balancer is serving clients.
+     * Returns whether the table has caught up with its peers after a restart or pause. The table waits for an
+     * unresponsive peer only until a timeout. It does not wait for peers that join after this load balancer has started
+     * serving clients.
      */
     public boolean isCaughtUp() {
         return exchange.isCaughtUp();
     }
 
     /**
-     * Returns a future that completes when the initial fetch of the peers' entries has ended, after this load balancer
-     * has joined the cluster.
+     * Returns a future that completes once this load balancer has joined the cluster and finished its first attempt to
+     * fetch the peers' entries.
      */
     public CompletableFuture<?> firstCatchUp() {
         return exchange.firstCatchUp();
@@ -124,7 +125,11 @@ public final class ReplicatedTable<V> implements AutoCloseable {
         return new Write().start(entries, store(Optional.empty(), entries), timeout);
     }
 
-    /** As {@link #put}, for entries that the local storage already contains. */
+    /**
+     * Copies locally stored entries to all other load balancers. Must be called on the worker.
+     *
+     * @return a future that tells which load balancers have the entries on disk; see {@link #put}
+     */
     public CompletableFuture<Replication> replicate(List<V> entries, Duration timeout) {
         return new Write().start(entries, storage.saved(), timeout);
     }
@@ -146,8 +151,9 @@ public final class ReplicatedTable<V> implements AutoCloseable {
     }
 
     /**
-     * Returns how far this table has got with fetching the entries of a peer, given by its member ID. Must be called on
-     * the worker.
+     * Returns the progress of fetching a peer's entries. Must be called on the worker.
+     *
+     * @param peer the peer's member ID
      */
     public PeerState stateOf(String peer) {
         return exchange.stateOf(peer);
@@ -172,7 +178,9 @@ public final class ReplicatedTable<V> implements AutoCloseable {
         return exchange.merge(sender, entries).thenComposeAsync(merged -> storage.saved(), worker);
     }
 
-    /** Completes all pending writes with the acknowledgements received so far. Close the worker first. */
+    /**
+     * Completes all pending writes without waiting for more acknowledgements. The caller must close the worker first.
+     */
     @Override
     public void close() {
         for (Write write : writes) {
@@ -184,7 +192,7 @@ public final class ReplicatedTable<V> implements AutoCloseable {
     private final class Write {
         private final CompletableFuture<Replication> result = new CompletableFuture<>();
 
-        /** The IDs of the peers that have replied to all messages of this change, whether or not they could save it. */
+        /** The IDs of the peers that have finished replying to this write. Includes peers that reported a failure. */
         private final Set<String> answered = ConcurrentHashMap.newKeySet();
 
         /** Why peers could not save the change, by ID. */
@@ -218,8 +226,8 @@ public final class ReplicatedTable<V> implements AutoCloseable {
         }
 
         /**
-         * Sends the entries to the peer {@code id}, in as many messages as needed. It does not wait for replies in
-         * between, so that the peer can save all entries in one disk write.
+         * Sends entries to one peer, split into as many messages as needed. All messages are sent at once, so that the
+         * peer can save them in one disk write.
          */
         private CompletableFuture<?> send(String id, List<V> entries, Duration timeout) {
             CompletableFuture<Boolean> answeredAll = CompletableFuture.completedFuture(true);
@@ -248,8 +256,8 @@ public final class ReplicatedTable<V> implements AutoCloseable {
                 return;
             }
             Optional<PeerView> view = peers.view();
-            // Copy "answered" before "failures". A peer's failure is recorded before the peer is added to "answered",
-            // so the opposite order could miss the failure and count the peer as successful.
+            // Answers may still be arriving. Each answer updates "failures" first and "answered" second. Read the two
+            // in reverse order, so that a failed peer is never counted as successful.
             Set<String> finished = Set.copyOf(answered);
             Map<String, String> reasons = new HashMap<>(failures);
             localFailure.ifPresent(

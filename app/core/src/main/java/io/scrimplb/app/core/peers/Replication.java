@@ -9,8 +9,9 @@ import java.util.stream.Collectors;
  * Reports which load balancers have stored a change.
  *
  * @param on the names of the load balancers that have the change on disk
- * @param missing the names of the load balancers that will receive it later, each with a reason such as {@code is away}
- * @param isProvisional whether a majority may be unaware of the change and could accept a conflicting change
+ * @param missing maps the name of each remaining load balancer to a reason, such as "is away"
+ * @param isProvisional whether the change may not have reached a majority, so that a conflicting change is still
+ *     possible
  */
 public record Replication(
         Set<String> on,
@@ -21,7 +22,7 @@ public record Replication(
         missing = Map.copyOf(missing);
     }
 
-    /** Creates a result that is provisional unless more than half of the load balancers have the change. */
+    /** Creates a result. The result is provisional if the change has not reached a majority of the load balancers. */
     public Replication(Set<String> on, Map<String, String> missing) {
         this(on, missing, on.size() <= missing.size());
     }

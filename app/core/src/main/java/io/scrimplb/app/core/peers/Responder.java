@@ -23,7 +23,7 @@ final class Responder<Q, A> implements BiConsumer<Member, String> {
     private final BiFunction<Member, Q, CompletableFuture<A>> handler;
     private final Map<String, Chunk.Assembler> assemblers = new HashMap<>();
 
-    /** The size of each request that is queued or being handled, by sender and call. */
+    /** The sizes of unfinished requests. Each key identifies a sender and a call. */
     private final Map<String, Integer> inProgress = new HashMap<>();
 
     private int charsInProgress;
@@ -60,8 +60,8 @@ final class Responder<Q, A> implements BiConsumer<Member, String> {
     }
 
     /**
-     * Registers a request as in progress. Returns false if the request should be dropped, either because it is a resent
-     * copy of a request that is still in progress or because too many requests are in progress.
+     * Registers a request as in progress. Returns false if the request is a duplicate or too many are in progress. The
+     * caller must then drop it.
      */
     private synchronized boolean admit(Member from, long call, String text) {
         if (inProgress.containsKey(key(from, call))) {

@@ -28,12 +28,12 @@ import java.util.stream.Stream;
  * {@link #open} and {@link #close} block.
  */
 public final class Roster implements AutoCloseable {
-    /** A load balancer is forgotten after this process has seen it absent for this long. */
+    /** How long an absent load balancer stays in the roster, counted from when this process noticed the absence. */
     static final Duration MAX_AWAY = Duration.ofDays(7);
 
     /**
-     * How long a load balancer stays in the roster after a clean shutdown. The time is short because the machine may be
-     * gone for good, and while it is listed, it still counts when a majority is calculated.
+     * How long a load balancer stays in the roster after a clean shutdown. The time is short because each absent load
+     * balancer makes a majority harder to reach.
      */
     static final Duration MAX_STOPPED = Duration.ofHours(1);
 
@@ -44,15 +44,15 @@ public final class Roster implements AutoCloseable {
     static final int MAX_ENTRIES = 50;
 
     /**
-     * The table through which load balancers exchange their rosters, each as a single entry. A roster is fetched even
-     * if it is unchanged, because the message also carries the sender's current time.
+     * The table that load balancers use to exchange rosters, with a whole roster in one entry. Rosters also carry the
+     * sender's current time, so they are fetched even when unchanged.
      */
     private static final TableDefinition<RosterMessage> DEFINITION = TableDefinition.of(
                     "roster", RosterMessage.CODEC.lines(), message -> "roster")
             .withFetch(TableDefinition.Fetch.EVERYTHING)
             .withInterval(Duration.ofSeconds(15));
 
-    /** How long a new process is given to take over from the process that it replaces. */
+    /** The time allowed for a handover from an old process to a new process. */
     static final Duration REPLACEMENT = Duration.ofSeconds(30);
 
     private static final Duration CLOSE_LIMIT = Duration.ofSeconds(1);
@@ -102,10 +102,10 @@ public final class Roster implements AutoCloseable {
     }
 
     /**
-     * Tells the roster how to find out whether it may be missing load balancers.
+     * Sets a callback that tells whether any seed address is unreachable. An unreachable seed may be a load balancer
+     * that this roster does not know about.
      *
-     * @param check returns true while a seed address is unreachable, since an unknown load balancer may be running
-     *     there; must not block
+     * @param check the callback, which must not block
      */
     public synchronized void missesSeed(BooleanSupplier check) {
         missesSeed = check;
@@ -117,11 +117,11 @@ public final class Roster implements AutoCloseable {
     }
 
     /**
-     * Returns whether the initial exchange of clock readings with the peers has finished, or has timed out after 5
-     * seconds. The result stays true when more peers join.
+     * Returns whether the initial clock exchange with the peers is over. The exchange times out after 5 seconds. Once
+     * true, the result stays true even if more peers join.
      *
-     * <p>Changes to shared state should wait for this. If the local clock is behind, a new change could otherwise get
-     * too early a timestamp and lose against an older change.
+     * <p>Shared state should not be changed until this method returns true. If the local clock is behind, a new change
+     * could look older than the value it replaces, and be discarded.
      */
     public boolean knowsClocks() {
         return exchange.isCaughtUp();
@@ -310,10 +310,9 @@ public final class Roster implements AutoCloseable {
     }
 
     /**
-     * Returns the load balancers that have disappeared unexpectedly. Unlike {@link #unreachable}, this leaves out those
-     * that are just handing over to a new process.
+     * Returns the load balancers that have disappeared unexpectedly. A handover to a new process does not count.
      *
-     * @return a map from each display name to the name or address that {@link #forget} accepts
+     * @return a map whose keys are display names. Each value can be passed to {@link #forget}
      */
     public synchronized Map<String, String> lost() {
         Map<String, String> lost = new TreeMap<>();
@@ -329,8 +328,8 @@ public final class Roster implements AutoCloseable {
     }
 
     /**
-     * Returns the names of the load balancers that are outside the cluster but may still be forwarding requests. Either
-     * they are {@link #unreachable}, or they have left and are finishing their last requests.
+     * Returns the names of the absent load balancers that may still be forwarding requests. They may be cut off by the
+     * network, or still draining after a shutdown.
      */
     public synchronized List<String> unaccounted() {
         return Stream.concat(
@@ -351,11 +350,11 @@ public final class Roster implements AutoCloseable {
     }
 
     /**
-     * Summarizes which load balancers have stored a local change.
+     * Summarizes the replication of a local change. The local write is assumed to have succeeded, unless it is listed
+     * as a failure.
      *
-     * @param stored the ids of the peers that have the change on disk
-     * @param reasons the failure reasons by id, such as {@code cannot write it}. The local load balancer is assumed to
-     *     have the change unless it is listed here
+     * @param stored the IDs of the peers that have saved the change
+     * @param reasons the failures, as a map from load balancer ID to error message
      */
     public synchronized Replication replication(Set<String> stored, Map<String, String> reasons) {
         Set<String> on = new HashSet<>();
@@ -375,8 +374,8 @@ public final class Roster implements AutoCloseable {
             return new Replication(Set.of("this load balancer"), missing, true);
         }
         if (entries.size() == 1 && missesSeed.getAsBoolean()) {
-            // The roster lists no peers, but a seed address does not answer. A load balancer that we do not know may
-            // exist there, for example if our disk was wiped. Count it as lacking the change.
+            // We know of no peers, but one of the seed addresses is unreachable. There may be a peer at that address,
+            // forgotten after a disk wipe for example. Report that the change has not reached this peer.
             missing.put("a load balancer at a seed", "cannot be reached");
         }
         return new Replication(on, missing);
@@ -418,7 +417,8 @@ public final class Roster implements AutoCloseable {
     }
 
     /**
-     * Tells the peers that a new process is about to take over while this process keeps serving, and closes the roster.
+     * Tells the peers that a new process is about to take over, and then closes the roster. This process keeps serving
+     * in the meantime.
      */
     public void release() {
         synchronized (this) {

@@ -33,8 +33,8 @@ record RosterMessage(
     }
 
     /**
-     * The state of a load balancer in the roster. The order of the constants resolves disagreements between equally
-     * recent entries: the later constant wins, so {@code STOPPED} overrides {@code ACTIVE}.
+     * The state of a load balancer. The constants are in ascending order of precedence. For example, if two entries are
+     * equally recent, {@code STOPPED} overrides {@code ACTIVE}.
      */
     enum State {
         /** The load balancer is running, or has disappeared without notice. */
@@ -48,10 +48,9 @@ record RosterMessage(
     /**
      * The roster entry of one load balancer.
      *
-     * @param address the cluster address, which identifies the load balancer across restarts and even after the loss of
-     *     its disk
-     * @param incarnation a version number that grows each time the load balancer comes back, so that its new entry
-     *     overrides an old one that says it has stopped. The idea is from SWIM (Das et al., 2002)
+     * @param address the cluster address. It serves as the identity, because it survives restarts and disk loss
+     * @param incarnation a counter that increases whenever the load balancer rejoins. A higher value overrides older
+     *     entries, as in SWIM (Das et al., 2002)
      */
     record Entry(String address, String name, long incarnation, State state) {
         static final Comparator<Entry> PRECEDENCE = Comparator.comparingLong(Entry::incarnation)

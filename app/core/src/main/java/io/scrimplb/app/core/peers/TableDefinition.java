@@ -27,31 +27,34 @@ public record TableDefinition<V>(
         Fetch fetch,
         Timing timing,
         int maxEntryChars) {
-    /** Maximum length of a batch of several entries. The rest of a message is left for its header. */
+    /** Maximum length of a batch of entries. Leaves 2,000 characters for the message header. */
     static final int BATCH_CHARS = Topic.MAX_CHARS - 2_000;
 
     /** Selects the entries that a load balancer fetches from a peer. */
     public enum Fetch {
         /**
-         * Fetches the entries that differ from the local ones. An entry that the local storage rejects still differs
-         * afterwards, so it is fetched again each time.
+         * Fetches the entries that differ from the local copy. If we reject an entry, it will be fetched again at every
+         * synchronization.
          */
         DIFFERENCES,
-        /** As {@link #DIFFERENCES}, but only if the peer's table has changed since it was last fetched. */
+        /**
+         * Fetches the entries that differ from the local ones, but only if the peer's table has changed since the last
+         * fetch.
+         */
         NEW_DIFFERENCES,
         /**
-         * Fetches all entries, even unchanged ones. Use this when the message itself matters, for example because it
-         * carries the sender's current time.
+         * Fetches all entries, even unchanged ones. Useful if the response carries other fresh information, such as the
+         * sender's current time.
          */
         EVERYTHING
     }
 
     /**
-     * The timing of the comparisons that keep the copies of a table equal.
+     * The timing of table synchronization.
      *
-     * @param interval how often checksums of the table are sent to the peers, so that they notice lost changes
-     * @param timeout how long to wait for each answer from a peer. After that, a starting load balancer goes on without
-     *     that peer's entries
+     * @param interval how often to send the table's checksums, which let peers detect missed changes
+     * @param timeout how long to wait for a peer's response. After a timeout, startup continues without that peer's
+     *     entries
      */
     public record Timing(Duration interval, Duration timeout) {}
 
@@ -65,7 +68,10 @@ public record TableDefinition<V>(
         return of(name, codec, key, entry -> hash(codec.encoder().apply(List.of(entry))));
     }
 
-    /** Defines a table that is compared every 10 seconds, with a timeout of 5 seconds. */
+    /**
+     * Defines a table with the default timing. Peers synchronize every 10 seconds and wait up to 5 seconds for each
+     * response.
+     */
     public static <V> TableDefinition<V> of(
             String name, Codec<List<V>> codec, Function<V, String> key, ToLongFunction<V> version) {
         Timing timing = new Timing(Duration.ofSeconds(10), Duration.ofSeconds(5));
@@ -100,9 +106,8 @@ public record TableDefinition<V>(
     }
 
     /**
-     * Returns a copy of {@code entries} in the form that {@link TableStorage#read} needs, with the whole table as one
-     * shard. The copy has to be sorted and hashed when it is first used, so a large table should reuse it until an
-     * entry changes.
+     * Returns a snapshot of {@code entries} as a single shard, suitable as the result of {@link TableStorage#read}.
+     * Each snapshot is sorted and hashed on first use. For a large table, reuse the snapshot until an entry changes.
      */
     public List<TableStorage.Shard<V>> snapshot(Collection<V> entries) {
         return List.of(new ListShard<>(this, entries));
@@ -112,14 +117,14 @@ public record TableDefinition<V>(
         return SplitMix.mix(hash(key.apply(entry)) + version.applyAsLong(entry));
     }
 
-    /** Returns the maximum length of a request or an answer that contains a batch. */
+    /** Returns the maximum length of a message that carries a batch of entries. */
     int maxMessageChars() {
         return maxEntryChars + Topic.MAX_CHARS;
     }
 
     /**
-     * Returns the next batch to send to {@code peer}: as many entries from the start of the list as fit into one
-     * message. Each is converted with {@code storage.export}. An oversized first entry forms a batch of its own.
+     * Exports entries for {@code peer}, in order, until one message is full. The first entry is always included, even
+     * if it is too large.
      */
     List<V> firstBatch(List<V> entries, TableStorage<V> storage, String peer) {
         List<V> batch = new ArrayList<>();

@@ -64,24 +64,23 @@ final class TableExchange<V> {
     /**
      * A request for the checksums of a peer's shards.
      *
-     * @param mutual asks the peer to fetch the requester's entries too. The peer may not have noticed that the two were
-     *     disconnected, and so may not do that by itself
+     * @param mutual whether the peer should also fetch the requester's entries. This is needed after a disconnection
+     *     that the peer may not have noticed
      */
     private record DigestRequest(boolean mutual) {}
 
     private record Digests(List<Long> shards) {}
 
     /**
-     * Asks a peer for the entries in a key range that the requester lacks or has in a different version.
+     * Asks a peer for the entries in a key range that the requester lacks.
      *
-     * <p>A cheaper form of the request only asks whether the range differs at all. The peer then returns an empty page.
-     * That page ends at {@code last} if the range is equal and can be skipped, and at {@code after} if it still has to
-     * be fetched.
+     * <p>If {@code summed} is true, the peer only compares checksums and sends no entries. Its reply contains the key
+     * {@code last} if the range is identical, or the key {@code after} if the range must be fetched.
      *
      * @param after the exclusive start of the range
      * @param last the inclusive end of the range, or empty for the end of the shard
-     * @param known the hashes of the requester's entries in this range, or only their sum in the cheaper form
-     * @param summed true for the cheaper form
+     * @param known the hashes of the entries that the requester already has
+     * @param summed whether {@code known} holds just the sum of the hashes
      */
     private record PageRequest(int shard, String after, String last, List<Long> known, boolean summed) {
         PageRequest {
@@ -108,12 +107,12 @@ final class TableExchange<V> {
     private final Question<PageRequest, Page<V>> pageQuestion;
     private final CompletableFuture<Boolean> firstCatchUp = new CompletableFuture<>();
 
-    /** The IDs of the peers whose entries this load balancer needs before it has caught up. */
+    /** The IDs of the peers whose entries are still needed to bring this table up to date. */
     private final Set<String> awaited = ConcurrentHashMap.newKeySet();
 
     /**
-     * Counts the notifications about new peers that the worker has not processed yet. Those peers are still missing
-     * from {@link #awaited}, so without this counter the table could appear up to date too early.
+     * Number of membership changes still waiting to be processed. Each change may add peers to {@link #awaited}, so the
+     * table is not up to date until this count is zero.
      */
     private final AtomicInteger awaitedViews = new AtomicInteger();
 
@@ -122,8 +121,8 @@ final class TableExchange<V> {
     private volatile @Nullable Runnable comparisonListener;
 
     /**
-     * Detects that this process was paused and may have missed changes. Null while no detection is needed, for example
-     * when there are no other load balancers.
+     * Detects pauses of this process, which can cause it to miss changes. Null when not needed, for example if there
+     * are no other load balancers.
      */
     private volatile @Nullable PauseDetector pauses;
 
@@ -140,11 +139,11 @@ final class TableExchange<V> {
     private Worker.Scheduled pauseChecks = Worker.Scheduled.NONE;
 
     /**
-     * What a table needs to know if the load balancer must not serve clients until the table is up to date.
+     * The inputs of the readiness check, for a table that must be up to date before clients are served.
      *
-     * @param isCaughtUp tells whether the load balancer already has all shared state. If so, a newly joined peer does
-     *     not make it unready again
-     * @param roster tells whether there are unreachable load balancers, which may have changed the table
+     * @param isCaughtUp tests whether this load balancer has received all shared state. Once that is true, new peers do
+     *     not affect readiness
+     * @param roster lists the unreachable load balancers. The table may have missed their changes
      */
     record Readiness(BooleanSupplier isCaughtUp, Roster roster) {}
 
@@ -182,8 +181,7 @@ final class TableExchange<V> {
     /**
      * Starts exchanging entries with the peers.
      *
-     * @param gate the callbacks that make clients wait while this table catches up after a process pause; null if
-     *     clients need not wait
+     * @param gate the inputs of the readiness check, or null if the load balancer can be ready without this table
      */
     void open(@Nullable Readiness gate) {
         readiness = gate;
@@ -210,8 +208,8 @@ final class TableExchange<V> {
     }
 
     /**
-     * Merges entries into the storage. If the table was empty, this also starts the timer that periodically sends its
-     * checksums to the peers. Must be called on the worker.
+     * Merges entries into the storage. Once the table has entries, its checksums are sent to the peers periodically.
+     * Must be called on the worker.
      */
     CompletableFuture<?> merge(Optional<Member> sender, List<V> entries) {
         CompletableFuture<?> inForce = storage.merge(sender, entries);
@@ -269,9 +267,8 @@ final class TableExchange<V> {
     }
 
     /**
-     * Returns whether a pause of this process, such as a VM migration, needs to be detected. During a pause, the table
-     * can miss changes from other load balancers. That is irrelevant if there are none, or if readiness does not depend
-     * on this table. May be called on any thread.
+     * Returns whether this table needs to detect process pauses, such as VM migrations. It does if readiness depends on
+     * the table and the cluster has other load balancers. May be called on any thread.
      */
     private boolean needsPauseChecks() {
         Readiness gate = readiness;
@@ -292,8 +289,7 @@ final class TableExchange<V> {
             firstCatchUp.complete(true);
         }
         if (view.joined().isEmpty() && view.left().isEmpty() && !(first && needsPauseChecks())) {
-            // No peer joined or left, so there is nothing to do. Returning here also means that a load balancer without
-            // peers never starts the worker's thread.
+            // No peer joined or left. Return early to avoid starting the worker's thread needlessly.
             return;
         }
         Readiness gate = readiness;
@@ -360,10 +356,10 @@ final class TableExchange<V> {
     }
 
     /**
-     * Handles the checksums that a peer sends periodically, and fetches the peer's entries if they differ.
+     * Compares a peer's periodic checksums with the local table, and fetches the peer's entries on a mismatch.
      *
-     * <p>Matching checksums are not taken as proof that the local table is up to date. The message may be an old one
-     * that was queued while this process was paused.
+     * <p>A match does not prove that the table is up to date. After a pause of this process, the received checksums may
+     * be old.
      */
     private void receiveOffer(Member sender, Digests offered) {
         withShards(local -> {
@@ -399,8 +395,8 @@ final class TableExchange<V> {
     }
 
     /**
-     * Returns whether some load balancers are unreachable and the connected ones do not form a majority. The
-     * unreachable side may then have confirmed changes that this side has not seen.
+     * Returns whether this load balancer is cut off from the majority of load balancers, and so may have missed
+     * changes.
      */
     private boolean lacksMajority() {
         Readiness gate = readiness;
@@ -449,8 +445,7 @@ final class TableExchange<V> {
             return Peers.noAnswer();
         }
         if (request.mutual() && silent.remove(requester.id())) {
-            // This peer did not answer earlier, but its request shows that it has opened the table by now. Try again to
-            // fetch its entries.
+            // This peer was unresponsive earlier, but is evidently using the table now. Retry fetching its entries.
             new Comparison(requester).start(false);
         } else if (request.mutual() && others.contains(requester)) {
             compareWith(requester);
@@ -513,8 +508,8 @@ final class TableExchange<V> {
         }
 
         private void askForDigests(boolean mutual) {
-            // A peer that has never answered may not use this table at all, so ask it only once per comparison. Keep
-            // resending only if our readiness depends on the table.
+            // A peer that has never answered might not have this table, so ask it only once. Keep resending only if
+            // this load balancer's readiness depends on the table.
             boolean once = readiness == null && silent.contains(peer.id());
             ask(
                     once ? digestQuestion.withResendInterval(Duration.ZERO) : digestQuestion,
@@ -522,9 +517,8 @@ final class TableExchange<V> {
                     answer -> {
                         digests = answer.shards();
                         if (isStale()) {
-                            // This process was paused and may have missed changes. Keep it unready until this peer's
-                            // entries have arrived, even if a large table takes longer than the pause detector's
-                            // timeout.
+                            // This process was paused and may have missed changes. Stay "not ready" until the peer's
+                            // entries have arrived, even if the pause detector times out first.
                             awaited.add(peer.id());
                         }
                         if (digests.stream().allMatch(digest -> digest == 0)) {
@@ -559,8 +553,8 @@ final class TableExchange<V> {
         /**
          * Fetches the next page of a shard from the peer.
          *
-         * @param mayBeEqual whether to check first, with a single checksum, if the key range differs at all. This saves
-         *     traffic in a large shard, where most ranges are the same on both sides
+         * @param mayBeEqual true to start by comparing one checksum for the whole page. This saves traffic in a large
+         *     shard, where most pages are already identical
          */
         private void fetchPage(int index, Shard<V> local, String after, boolean mayBeEqual) {
             List<V> known = definition.fetch() == TableDefinition.Fetch.EVERYTHING
@@ -591,9 +585,8 @@ final class TableExchange<V> {
         }
 
         /**
-         * Waits for the peer to become trusted, and then starts fetching its entries again. A peer that has just joined
-         * needs a moment to prove its credential, and its entries are rejected until then. Gives up after the table's
-         * timeout.
+         * Restarts the fetch once the peer is trusted, or gives up after the table's timeout. A newly joined peer is
+         * untrusted for a moment, until its credential has been verified.
          */
         private void retryUntilTrusted() {
             Duration timeout = definition.timing().timeout();
@@ -648,8 +641,8 @@ final class TableExchange<V> {
             completed.put(peer.id(), this);
             silent.remove(peer.id());
             PauseDetector detector = pauses;
-            // After a pause, the table counts as up to date only once it has been fetched from every peer. One peer is
-            // not enough, because that peer may itself have missed a change.
+            // After a pause, the table is up to date only when all peers' entries have been fetched. One peer is not
+            // enough, because it may have missed changes too.
             if (detector != null && completed.size() == others.size() && !lacksMajority()) {
                 detector.caughtUpTo(completed.values().stream()
                         .mapToLong(comparison -> comparison.startMillis)

@@ -47,9 +47,9 @@ public final class Topic<M> {
     /**
      * Subscribes to this topic, replacing any previous subscriber.
      *
-     * @param worker runs the decoder and receiver in message order. {@code Runnable::run} is sufficient if they are
-     *     quick and never block
-     * @param receiver called with the sender, which has been authenticated as a load balancer, and the message
+     * @param worker decodes and delivers the messages in order. Use {@code Runnable::run} if that work is quick and
+     *     never blocks
+     * @param receiver called with the sender and the message. The sender is always an authenticated load balancer
      */
     public void subscribe(Executor worker, BiConsumer<Member, M> receiver) {
         peers.subscribe(name, (from, text) -> {
@@ -91,8 +91,8 @@ public final class Topic<M> {
         if (to.isEmpty() || items.isEmpty()) {
             return;
         }
-        // Split the list into parts that each fit into a message. Guess how many items fit from the previous part, to
-        // avoid encoding the whole list just to measure it.
+        // Split the list into parts that each fit into a message. The size of each part is estimated from the previous
+        // part, so the whole list never has to be encoded at once.
         int count = FIRST_PART;
         for (int from = 0; from < items.size(); ) {
             count = Math.min(count, items.size() - from);

@@ -6,15 +6,9 @@ import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Detects jumps of the system clock, such as when NTP sets it after a machine without a battery-backed clock has
- * booted. Not thread-safe.
- */
+/** Detects jumps of the system clock, such as an NTP correction after boot. Not thread-safe. */
 public final class ClockSteps {
-    /**
-     * The smallest clock jump that is reported. A smaller jump is harmless, and may be just a delay between reading the
-     * wall clock and reading the monotonic clock.
-     */
+    /** Clock jumps smaller than this are ignored. They are harmless, and may be mere measurement errors. */
     static final Duration SMALLEST = Duration.ofSeconds(2);
 
     private static final Logger LOG = LoggerFactory.getLogger(ClockSteps.class);
@@ -34,7 +28,8 @@ public final class ClockSteps {
     }
 
     /**
-     * Returns how far the clock has jumped since the last call, or empty if it has not. A backward jump is negative.
+     * Returns how far the clock has jumped since the last call. The result is negative for a backward jump, and empty
+     * if there was no jump.
      */
     public Optional<Duration> next(Instant time, long nanos) {
         Duration step = Duration.between(lastTime, time).minusNanos(nanos - lastNanos);

@@ -127,8 +127,8 @@ public enum CoreProblem implements ProblemCode {
                     "Replace it with a new token from 'scrimp token create', and then run 'scrimp revoke {name}'.")
             .withCondition(Problem.EXPIRY)),
     /**
-     * The backend that the Linux package runs on a load balancer's machine is disconnected. It has a code of its own
-     * because its member name is generated, so the hint tells the operator how to look it up.
+     * Replaces {@code BACKEND_GONE} for a backend that was installed together with a load balancer. The Linux package
+     * generates such a backend's name, so the hint explains how to find the name.
      */
     PACKAGED_BACKEND_GONE(warning(
                     "backend",

@@ -55,8 +55,8 @@ public final class LogLimiter {
 
     /** Closes the current window if it has expired, and logs the number of suppressed messages. */
     public synchronized void tick(Instant now) {
-        // Nothing to do until the current window ends. A clock that was set back to before the window's start also ends
-        // it. Otherwise, messages would be suppressed until the clock caught up.
+        // Check both ends of the window. Otherwise, setting the clock back would suppress messages until the clock
+        // caught up.
         if (start == null || (now.isBefore(start.plus(window)) && !now.isBefore(start))) {
             return;
         }

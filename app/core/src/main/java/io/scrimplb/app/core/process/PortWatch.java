@@ -34,8 +34,8 @@ public final class PortWatch<T> {
     static final Duration PERIOD = Duration.ofSeconds(5);
 
     /**
-     * How long a program that was found listening may go without another lookup in the kernel's socket table. Lookups
-     * are expensive, so they are skipped while the number of sockets on the machine stays the same.
+     * How long to cache a successful lookup in the kernel's socket table. The cached result is discarded earlier if the
+     * number of sockets on the machine changes.
      */
     private static final Duration UNCHANGED = Duration.ofSeconds(20);
 
@@ -43,8 +43,8 @@ public final class PortWatch<T> {
     static final Duration WHILE_MISSING = Duration.ofSeconds(2);
 
     /**
-     * Interval between probes of a remote host, regardless of the result. Firewalls rate-limit connections; {@code ufw
-     * limit} rejects the sixth within 30 s.
+     * Interval between probes of a remote host. It is long enough to stay below firewall rate limits. For example,
+     * {@code ufw limit} allows only five connections in 30 s.
      */
     static final Duration OTHER_HOST = Duration.ofSeconds(8);
 
@@ -65,9 +65,9 @@ public final class PortWatch<T> {
     public record Silence(Prober.Result result, Optional<InetAddress> instead) {}
 
     /**
-     * The addresses on which a program is expected to listen.
+     * Where a program is expected to listen.
      *
-     * @param addresses alternatives, of which one is sufficient; a wildcard matches any local address
+     * @param addresses the program must listen on at least one of these addresses. A wildcard matches any local address
      */
     public record Place(List<InetSocketAddress> addresses, boolean udp) {}
 
@@ -80,8 +80,8 @@ public final class PortWatch<T> {
         boolean done;
 
         /**
-         * The machine's socket counts ({@link SocketTable#counts}) when this program was last seen listening. While
-         * they stay the same, its socket is probably still open.
+         * The result of {@link SocketTable#counts} at the last successful check. As long as the machine's socket counts
+         * stay the same, the program is probably still listening.
          */
         String counts = "";
 
@@ -131,10 +131,7 @@ public final class PortWatch<T> {
         return Collections.unmodifiableMap(silent);
     }
 
-    /**
-     * Returns whether it is worth calling {@link #look} now, because a check is due or a program is not listening.
-     * Programs that have not been passed to {@code look} yet are not considered.
-     */
+    /** Returns whether any watched program is due for a check or is not listening. If so, call {@link #look}. */
     public synchronized boolean isBusy(long nowNanos) {
         for (Target target : targets.values()) {
             if (!target.done && nowNanos - target.dueNanos >= 0) {
@@ -174,8 +171,8 @@ public final class PortWatch<T> {
             }
             target.counts = "";
             if (isInTables(target, tables)) {
-                // Remember the kernel's socket counts, so that the lookup can be skipped while they stay the same. Do
-                // this only for TCP, because a UDP socket can stop listening without changing the counts.
+                // Remember the kernel's socket counts. If they are unchanged next time, we can skip the lookup. This
+                // shortcut is unsafe for UDP, where a socket can stop listening without changing the counts.
                 target.counts = target.udp ? "" : counts;
                 target.listedNanos = nowNanos;
                 found(program, target, Prober.Result.LISTENING, nowNanos);

@@ -10,8 +10,10 @@ import java.util.Map;
 import java.util.function.Supplier;
 
 /**
- * Holds the current problems of one source. An ongoing problem keeps the time at which it was first seen. Problems are
- * matched by subject and condition, or by subject and message if they have no condition. Thread-safe.
+ * Holds one component's current problems, and remembers when each was first seen. Thread-safe.
+ *
+ * <p>Two reports describe the same problem if their subject and condition are equal. If there is no condition, the
+ * message is compared instead.
  */
 public final class Problems implements Supplier<List<Problem>> {
     /** Maximum number of problems kept by {@link #report}. The oldest is evicted first. */
@@ -20,7 +22,7 @@ public final class Problems implements Supplier<List<Problem>> {
     /** How long {@link #recent} shows a problem. */
     public static final Duration RECENT = Duration.ofMinutes(10);
 
-    /** The problems that began and ended in one call to {@link #set}, for sources that log them. */
+    /** The result of {@link #set}: the new problems and the resolved problems. Callers use it for logging. */
     public record Change(List<Problem> begun, List<Problem> ended) {}
 
     private Map<String, Problem> present = new LinkedHashMap<>();
@@ -54,7 +56,7 @@ public final class Problems implements Supplier<List<Problem>> {
         }
     }
 
-    /** Returns the problems passed to {@link #report} whose age is at most {@link #RECENT}. */
+    /** Returns the recently reported problems. {@link #RECENT} sets the maximum age. */
     public List<Problem> recent(Instant now) {
         return get().stream()
                 .filter(problem -> !problem.since().plus(RECENT).isBefore(now))

@@ -17,8 +17,8 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * The sockets of all users in the network namespace of this process, from Linux's {@code /proc/net} (proc(5)). On other systems all lists
- * are empty. Stateless.
+ * Lists sockets by reading Linux's {@code /proc/net}; see proc(5). The lists cover all users in the current network
+ * namespace. On other operating systems, the lists are empty. Stateless.
  */
 public final class SocketTable {
 
@@ -77,12 +77,11 @@ public final class SocketTable {
                 found.addAll(
                         table.startsWith("udp")
                                 ? read(table, columns -> columns[STATE].equals(UNCONNECTED), false)
-                                // Stop reading after the listeners, which come first. The rest of the table has a line
-                                // for every connection on this host.
+                                // The kernel lists listening sockets first. Skip the rest of the table, which can be
+                                // very long.
                                 : read(table, columns -> columns[STATE].equals(LISTENING), true));
             } catch (IOException e) {
-                // Return nothing rather than a partial list, which callers would take for the complete set of
-                // listeners.
+                // Discard the partial result. Callers would wrongly assume that it is complete.
                 return List.of();
             }
         }
@@ -107,7 +106,10 @@ public final class SocketTable {
                 && listeners(target, true).isEmpty();
     }
 
-    /** Like {@link #listeners(InetSocketAddress)}, for TCP or UDP. */
+    /**
+     * Returns the TCP or UDP sockets that would receive traffic sent to an address. An exact match takes precedence
+     * over a socket bound to the wildcard address.
+     */
     public static List<Entry> listeners(InetSocketAddress target, boolean udp) {
         List<Entry> all = listeners(target.getPort(), udp);
         InetAddress host = target.getAddress();
@@ -130,9 +132,10 @@ public final class SocketTable {
     }
 
     /**
-     * Reads the matching entries of a table.
+     * Reads the matching entries of a kernel socket table.
      *
-     * @param first whether the matching lines come first, so that reading can stop at the first mismatch
+     * @param first true if all matches are at the top of the table. Reading then stops at the first line that does not
+     *     match
      */
     private static List<Entry> read(String table, Predicate<String[]> wanted, boolean first) throws IOException {
         List<Entry> found = new ArrayList<>();
@@ -156,15 +159,15 @@ public final class SocketTable {
     }
 
     /**
-     * Returns the socket counts by kind as an opaque string for comparison, or an empty string if they are unknown.
-     * This is much cheaper than reading a table, which makes the kernel scan all its hash buckets.
+     * Returns the machine's socket counts as an opaque string, or an empty string if they are unavailable. Comparing
+     * two results is a cheap way to detect changes without reading a socket table.
      */
     static String counts() {
         StringBuilder counts = new StringBuilder();
         for (String file : List.of("sockstat", "sockstat6")) {
             try {
                 for (String line : Files.readAllLines(TABLES.resolve(file), StandardCharsets.US_ASCII)) {
-                    // "TCP: inuse 5 orphan 0 …"
+                    // A line looks like "TCP: inuse 5 orphan 0 …". Drop everything after the "inuse" count.
                     int end = line.indexOf(' ', line.indexOf("inuse ") + "inuse ".length());
                     counts.append(line, 0, end < 0 ? line.length() : end);
                 }

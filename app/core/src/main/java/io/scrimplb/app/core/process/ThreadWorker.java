@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 /** A {@link Worker} backed by a real thread and the system clock. */
 final class ThreadWorker implements Worker {
-    /** The thread terminates after this long without any scheduled task. */
+    /** How long the thread stays alive when no task is scheduled. */
     private static final long IDLE_SECONDS = 10;
 
     private final String name;

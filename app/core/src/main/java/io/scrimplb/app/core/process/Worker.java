@@ -66,7 +66,10 @@ public interface Worker extends Executor, AutoCloseable {
      */
     <T> CompletableFuture<T> submit(Callable<T> task);
 
-    /** Returns the time of the monotonic clock that measures this worker's delays, as {@link System#nanoTime} does. */
+    /**
+     * Returns the current time on this worker's monotonic clock. The value has the same meaning as {@link
+     * System#nanoTime}.
+     */
     long nanoTime();
 
     /** Returns {@link #nanoTime} in milliseconds. */
@@ -106,9 +109,10 @@ public interface Worker extends Executor, AutoCloseable {
     }
 
     /**
-     * Closes the worker. New tasks and tasks that are not yet due are dropped. The remaining tasks are awaited, and
-     * interrupted after the timeout. If called from one of the worker's tasks, this neither waits nor interrupts.
-     * Idempotent.
+     * Closes the worker. Waits up to {@code limit} for tasks that are running or already due, and then interrupts them.
+     * All other tasks are dropped. Idempotent.
+     *
+     * <p>If a task closes its own worker, the call neither waits nor interrupts.
      *
      * @return whether all tasks have finished
      */

@@ -34,12 +34,11 @@ public interface ConfigStore extends Feature {
     List<Revision> history(DocumentKey key);
 
     /**
-     * Registers a listener, which receives the current configuration and then each new one. The first call happens
-     * before this method returns, or in {@link #open} if the store is not open yet. Calls never overlap, and the
-     * listener must not block.
+     * Registers a listener for configuration changes. The listener first receives the current configuration:
+     * immediately if the store is open, and otherwise during {@link #open}. Calls never overlap, and must not block.
      *
-     * <p>A configuration may have {@linkplain ConfigurationRules#problems problems}, because two valid changes from the
-     * two sides of a partition can contradict each other.
+     * <p>The configuration is not always valid, because edits made during a network partition can contradict each
+     * other. See {@link ConfigurationRules#problems}.
      */
     void listen(Consumer<Configuration> listener);
 
@@ -47,8 +46,8 @@ public interface ConfigStore extends Feature {
     StoreStatus status();
 
     /**
-     * Returns whether the listeners have an up-to-date configuration, meaning that no changes remain to be fetched from
-     * other load balancers or the database. Never blocks.
+     * Returns whether the store has fetched all changes from the other load balancers or the database, and has notified
+     * its listeners. Never blocks.
      */
     boolean isCaughtUp();
 

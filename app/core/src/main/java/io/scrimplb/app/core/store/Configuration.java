@@ -48,7 +48,7 @@ public record Configuration(SortedMap<DocumentKey, Document> documents) {
                 .toList();
     }
 
-    /** Returns a copy in which the given revision is current and its document has no conflicts. */
+    /** Returns a copy with one document updated to the given revision. The document's conflicts are cleared. */
     public Configuration with(Revision revision) {
         SortedMap<DocumentKey, Document> changed = new TreeMap<>(documents);
         changed.put(revision.key(), new Document(revision, List.of()));

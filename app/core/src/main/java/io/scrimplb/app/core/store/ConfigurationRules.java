@@ -5,8 +5,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Interprets and validates documents on behalf of the store. The store calls it on its own thread, so validation must
- * not block.
+ * Interprets and validates documents for the configuration store. Validation runs on the store's thread and must not
+ * block.
  */
 public interface ConfigurationRules {
     /** Accepts everything. */
@@ -40,8 +40,8 @@ public interface ConfigurationRules {
     }
 
     /**
-     * Waits up to a few seconds until requests are being handled with the current configuration. Returns false on
-     * timeout. This method may block, because it is never called by the store itself.
+     * Waits up to a few seconds for the current configuration to take effect. Returns false on timeout. The store never
+     * calls this method, so blocking here does not hold up the store.
      */
     default boolean awaitInForce() {
         return true;

@@ -6,8 +6,8 @@ import java.util.Optional;
 /**
  * The current state of a configuration document. Immutable.
  *
- * <p>If two concurrent changes set the same key, one of them wins. The other is kept as a conflict: a revision that
- * shows the document with the losing values.
+ * <p>If two concurrent changes set the same key, one change wins. The losing change is kept in a separate revision,
+ * called a conflict.
  *
  * @param current the effective revision, which has no content if the document was deleted
  * @param conflicts the conflicts that no operator has {@linkplain Edit#decides resolved} yet; usually empty

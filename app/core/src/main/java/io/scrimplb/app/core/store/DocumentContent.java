@@ -15,8 +15,8 @@ import java.nio.charset.StandardCharsets;
 /** Reads and writes the JSON of documents, preserving numbers exactly. Thread-safe. */
 public final class DocumentContent {
     /**
-     * Maximum length of a document in compact form. A document must fit in one message of 65,536 characters, where
-     * escaping can double its length.
+     * Maximum length of a document as compact JSON. Escaping can double the length, and the result must still fit in a
+     * cluster message (65,536 characters).
      */
     public static final int MAX_CHARS = 24 * 1024;
 
@@ -25,8 +25,8 @@ public final class DocumentContent {
 
     private static final JsonMapper MAPPER = JsonMapper.builder(JsonFactory.builder()
                     .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
-                    // Turn off Jackson's cache of field names, which would keep the keys of every parsed document in
-                    // memory, even of rejected ones.
+                    // Disable Jackson's field name cache. It would retain the keys of all parsed documents, including
+                    // rejected documents.
                     .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
                     .streamReadConstraints(JsonLimits.tokens(JsonLimits.SETTINGS_TOKENS)
                             .maxNestingDepth(MAX_DEPTH)

@@ -13,15 +13,14 @@ import java.util.Optional;
 /**
  * One revision of a document. Immutable.
  *
- * @param id 32 hexadecimal digits, identical on every load balancer. It is a hash of the other fields, so corruption is
- *     detectable
- * @param number 1 for a new document, otherwise the highest parent number plus one. Revisions from two sides of a
- *     partition can have the same number
- * @param parents the ids of the replaced revisions: none for a new document, and several for a merge or conflict
- *     resolution
+ * @param id a hash of the other fields, as 32 hexadecimal digits
+ * @param number the revision's position in the history, starting at 1. It is always greater than the parents' numbers.
+ *     Concurrent revisions can share a number
+ * @param parents the IDs of the revisions that this revision replaces. A merge or conflict resolution has several
+ *     parents
  * @param content a JSON object, or empty if the document was deleted
  * @param author the name of the token or program that made the change
- * @param time the time with millisecond precision, from the database's clock or the {@link
+ * @param time the time of the change, to the millisecond. It comes from the database or the {@link
  *     io.scrimplb.app.core.peers.HybridClock}
  * @param comment the reason for the change; may be empty
  */
@@ -41,8 +40,8 @@ public record Revision(
             .thenComparing(Revision::id);
 
     /**
-     * Decides which of two concurrent revisions wins: the later one, which compares as greater. Ties are broken by
-     * number and id, so that all load balancers agree.
+     * Resolves conflicts between concurrent revisions. The most recent revision sorts last and wins. Ties are broken by
+     * number and ID, so that all load balancers agree.
      */
     public static final Comparator<Revision> PRECEDENCE =
             Comparator.comparing(Revision::time).thenComparing(HISTORY);
@@ -106,8 +105,8 @@ public record Revision(
         add(all, author);
         add(all, Long.toString(time.toEpochMilli()));
         add(all, comment);
-        // Include the provenance in the hash only for conflicts. Other revisions can be moved to the database, which
-        // does not store provenance, and their ids must still match there.
+        // IDs must survive a migration to the database, which drops the provenance field. So the hash normally omits
+        // that field. Conflict revisions can include it, because they are never migrated.
         if (provenance.kind() == Provenance.Kind.CONFLICT) {
             provenance.keys().forEach(lost -> add(all, lost));
         }

@@ -3,9 +3,9 @@ package io.scrimplb.app.core.store;
 import io.scrimplb.app.core.peers.Replication;
 
 /**
- * A change that was accepted.
+ * The result of saving a change.
  *
  * @param revision the new revision
- * @param replication which load balancers have it
+ * @param replication tells which load balancers have stored the revision
  */
 public record SaveResult(Revision revision, Replication replication) {}

@@ -32,7 +32,11 @@ public final class StoreException extends Exception {
         this.kind = kind;
     }
 
-    /** Creates the exception for a change based on an outdated revision. {@code by} is the current revision. */
+    /**
+     * Creates the exception for an attempt to edit an outdated revision.
+     *
+     * @param by the current revision
+     */
     public static StoreException changed(Revision by) {
         return new StoreException(
                 Kind.CHANGED,

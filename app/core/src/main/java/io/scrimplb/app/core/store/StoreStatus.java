@@ -16,11 +16,11 @@ public record StoreStatus(List<Problem> problems, Optional<Following> following)
         /** The database sends notifications to the load balancer. */
         PUSH,
         /**
-         * The load balancer polls the database, because it receives no change notifications from it. It also learns of
+         * The load balancer polls the database, because database notifications are not arriving. It also learns of
          * changes from its peers.
          */
         PULL,
-        /** The load balancer cannot use the database, but a peer can and forwards the changes. */
+        /** The load balancer cannot use the database, and gets the changes from a peer instead. */
         CLUSTER,
         /** No changes arrive, and the load balancer uses its last known configuration. */
         COPY

@@ -28,8 +28,8 @@ record ByteRange(long first, long last) {
     /**
      * Parses a Range header.
      *
-     * @return an empty optional if the whole file should be sent; an empty list if the header is malformed or no range
-     *     is satisfiable
+     * @return the ranges to send, or {@code Optional.empty()} to send the whole file. A list with no ranges means that
+     *     the header is malformed or unsatisfiable
      */
     static Optional<List<ByteRange>> parse(String header, long size) {
         if (size == 0 || header.length() <= UNIT.length() || !header.regionMatches(true, 0, UNIT, 0, UNIT.length())) {

@@ -21,27 +21,26 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * Provides access to an application's directory for one request, and never finds or opens anything outside it. The
- * directory is resolved again for each request, so a deployment can replace it or the symlink that points to it.
+ * Confines file access to an application's directory. Each request gets a new instance, so a deploy can swap the
+ * directory or repoint a symlink at any time.
  *
- * <p>File names are treated as bytes regardless of the process locale, so each character in a path represents one byte.
+ * <p>In paths, each character represents one byte, regardless of the locale.
  */
 final class DocumentRoot {
 
     /**
-     * Matches the timestamped directory, such as {@code /..2024_01_31_12_00_00.123}, in which Kubernetes stores the
-     * files of a mounted ConfigMap. The visible files are symlinks into this directory, so it must not count as hidden
-     * even though its name starts with a dot.
+     * Matches the data directory of a Kubernetes ConfigMap, such as {@code /..2024_01_31_12_00_00.123}. All files in a
+     * ConfigMap are symlinks into this directory. Despite the leading dot, the directory must not be treated as hidden.
      */
     private static final Pattern CONFIG_MAP = Pattern.compile("^/\\.\\.[0-9]{4}_[0-9_.]+(?=/)");
 
     private final Path root;
 
     /**
-     * The trusted directory from which files are opened. It is the document root or one of its ancestors.
+     * The starting directory for opening files. It is the document root or an ancestor of the root.
      *
-     * <p>The path to this directory may contain symlinks, because only the operator can create them. Below this
-     * directory, opening a file never follows a symlink.
+     * <p>Symlinks leading to this directory are trusted, because only the operator can create them. Symlinks inside it
+     * are not followed when a file is opened.
      */
     private final Path base;
 
@@ -119,7 +118,7 @@ final class DocumentRoot {
         return !entry.real().equals(resolve(root, entry.path()));
     }
 
-    /** Like {@link #find}, but only for regular files. It is faster when the file is missing. */
+    /** Looks up a regular file. For a missing file, this method is faster than {@link #find}. */
     Optional<Entry> findFile(String path) throws IOException {
         return Files.isRegularFile(resolve(root, path))
                 ? find(path).filter(entry -> !entry.isDirectory())

@@ -41,8 +41,8 @@ final class FastCgiRequest {
     private final long beginningBytes;
 
     /**
-     * The encoded start of the request: the BEGIN_REQUEST and PARAMS records. This buffer is empty if the request has a
-     * body, because those records are then written to the temporary file.
+     * The encoded BEGIN_REQUEST and PARAMS records. Empty if the request has a body, because the whole request then
+     * goes into a temporary file.
      */
     private final ByteBuf beginning;
 
@@ -132,7 +132,10 @@ final class FastCgiRequest {
         return length(name) + length(value) + name + value;
     }
 
-    /** Encodes the length of a string as one byte up to 127, or otherwise as four bytes with the highest bit set. */
+    /**
+     * Encodes a string's length for FastCGI. Lengths up to 127 take one byte. Larger lengths take four bytes, with the
+     * top bit set.
+     */
     private static String length(String text) {
         return text.length() <= Byte.MAX_VALUE
                 ? String.valueOf((char) text.length())

@@ -34,19 +34,19 @@ import org.jspecify.annotations.Nullable;
 public final class FileCache {
 
     /**
-     * A file is cached only if it has been unchanged for this long. Some file systems round timestamps to two seconds,
-     * so two changes in quick succession could get the same timestamp, and the cache would miss the later one.
+     * How long a file must be unchanged before it can be cached. Some file systems round timestamps to two seconds, so
+     * two quick writes can get the same timestamp.
      */
     static final long SETTLE_MILLIS = 2_100;
 
     /**
-     * A rough estimate of the heap used for bookkeeping in the cache. It is charged once for a response's headers, and
-     * once for each file or directory that the cache checks for changes.
+     * Estimated heap overhead per cached item. A response's headers count as one item. So does each file or directory
+     * that the response depends on.
      */
     private static final int OVERHEAD_BYTES = 1_000;
 
     /**
-     * The cache key, which covers every input to a response except the disk contents.
+     * The cache key. Requests with equal keys get the same response as long as the files are unchanged.
      *
      * @param server identifies the directory and its settings
      * @param request the request path and the headers that affect the response
@@ -157,11 +157,11 @@ public final class FileCache {
         }
 
         /**
-         * Stores {@code response} in the cache, unless it is large or its files changed very recently. Call this before
-         * sending the response.
+         * Caches a response. Skips large responses and files that changed very recently. Call this before sending the
+         * response.
          *
-         * @param sources the requested file and its compressed copies. They must be in the same directory, and their
-         *     paths below {@code root} must not contain symlinks
+         * @param sources the requested file and its compressed copies, all in one directory. There must be no symlinks
+         *     between {@code root} and these files
          */
         void keep(Response response, Path root, List<Entry> sources) {
             byte[] body;

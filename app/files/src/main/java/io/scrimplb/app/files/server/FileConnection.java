@@ -45,14 +45,14 @@ final class FileConnection extends SimpleChannelInboundHandler<HttpObject> {
     private static final int MAX_HEADER_BYTES = 272 * 1024;
 
     /**
-     * A request line or header line above this size counts as long. Netty's HTTP decoder grows its buffer to fit such a
-     * line and never shrinks it, so the decoder is replaced after the request to free the memory.
+     * The threshold for a long request line or header line. Netty's HTTP decoder never shrinks its buffer, so the
+     * decoder is replaced after a request with a long line.
      */
     private static final int LONG_LINE_BYTES = 2 * 1024;
 
     /**
-     * Limits how many uploads with a very long header line an application may have at once. Such a line enlarges the
-     * HTTP decoder's buffer, and that memory cannot be freed until the whole body has arrived.
+     * Maximum number of concurrent uploads with a long header line, per application. A long line enlarges the HTTP
+     * decoder's buffer, which cannot be freed until the upload ends.
      */
     private static final int MAX_LONG_UPLOADS = 64;
 
@@ -119,9 +119,8 @@ final class FileConnection extends SimpleChannelInboundHandler<HttpObject> {
     }
 
     private void begin(HttpRequest request) {
-        // Pipelining is not supported, so close the connection if an earlier request is still being answered. Tolerate
-        // a count of one, because the next request can arrive before the previous response's write callback has
-        // decremented it.
+        // Close the connection if the client pipelines requests. Tolerate one unanswered request, because the count
+        // drops slightly after the response has been sent.
         if (script != null || unanswered > 1) {
             abort();
             return;
@@ -150,8 +149,8 @@ final class FileConnection extends SimpleChannelInboundHandler<HttpObject> {
     }
 
     /**
-     * Ignores everything else that arrives on this connection. This is used when a request was answered without reading
-     * its body, so the connection will not be reused. Removing the HTTP decoder frees its buffer at once.
+     * Discards all further input and frees the HTTP decoder's buffer. Called after answering a request without reading
+     * its body, which makes the connection unusable.
      */
     private void discardInput() {
         hasLongLine = false;
@@ -259,8 +258,8 @@ final class FileConnection extends SimpleChannelInboundHandler<HttpObject> {
     }
 
     /**
-     * Ends the response. If the request body is still arriving, the connection is left for the load balancer to close.
-     * Closing it here with unread data would cause a TCP reset, which could discard the response.
+     * Ends the response. While the request body is still arriving, the connection stays open. Closing it would cause a
+     * TCP reset, which could destroy the response.
      */
     ChannelFuture endResponse() {
         script = null;

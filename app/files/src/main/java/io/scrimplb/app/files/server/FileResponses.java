@@ -34,15 +34,14 @@ final class FileResponses {
             List.of(new Encoding("br", ".br"), new Encoding("zstd", ".zst"), new Encoding("gzip", ".gz"));
 
     /**
-     * A precompressed copy such as {@code app.js.gz} is ignored as outdated if it is at least this much older than
-     * {@code app.js}. A slightly older copy is accepted, because a deployment may write the two files in either order.
+     * A precompressed file is outdated if it is older than the original by more than this margin. The margin lets a
+     * deployment write {@code app.js} and {@code app.js.gz} in either order.
      */
     private static final Duration STALE = Duration.ofMinutes(1);
 
     /**
-     * Files up to this size are read into memory and sent together with the headers, which halves the load balancer's
-     * work. The size fits in the socket's send buffer, so the memory is released immediately even if the client is
-     * slow.
+     * Files up to this size are read into memory, so that headers and body can be sent in one write. This halves the
+     * work per request. A slow client cannot tie up the memory, because the response fits in the socket's send buffer.
      */
     static final int SMALL_BYTES = 32 * 1024;
 
@@ -53,10 +52,11 @@ final class FileResponses {
     private final List<Entry> sources = new ArrayList<>();
 
     /**
-     * Prepares to answer a request with the given headers.
+     * Prepares to answer a request.
      *
-     * @param multiparts limits how many multi-range responses are sent at once. If it has no permit left, the client
-     *     gets the whole file instead
+     * @param request the request headers
+     * @param multiparts limits the number of concurrent multi-range responses. At the limit, the whole file is sent
+     *     instead
      */
     FileResponses(DocumentRoot root, Resolver resolver, HttpHeaders request, Semaphore multiparts) {
         this.multiparts = multiparts;
@@ -148,9 +148,10 @@ final class FileResponses {
     }
 
     /**
-     * Reads a small file into a buffer. If the file has shrunk below {@code size}, this method returns a file region of
-     * the old size instead. Sending that region fails and aborts the response, so the client can tell that it is
-     * incomplete.
+     * Reads a small file into a buffer.
+     *
+     * <p>If the file has shrunk, returns a file region with the old size instead. Sending that region will fail and
+     * abort the response, so the client notices the error.
      */
     private static Object read(FileChannel file, int size) throws IOException {
         ByteBuffer bytes = ByteBuffer.allocate(size);

@@ -30,14 +30,14 @@ import java.util.function.BooleanSupplier;
 public final class FileServer implements LocalServer {
 
     /**
-     * The socket send buffer size, which limits the kernel memory that a slow download can occupy. Linux doubles this
-     * value, giving enough for 400 Mbit/s at 10 ms latency.
+     * The socket send buffer size. It limits the kernel memory used by a slow download. On Linux, it allows 400 Mbit/s
+     * at 10 ms latency.
      */
     private static final int SEND_BUFFER_BYTES = 256 * 1024;
 
     /**
-     * Maximum number of concurrent multi-range responses. Each keeps the headers of all its parts in memory until the
-     * client has read them.
+     * Maximum number of concurrent multi-range responses. The limit exists because their part headers are held in
+     * memory.
      */
     static final int MAX_MULTIPARTS = 8;
 
@@ -147,13 +147,12 @@ public final class FileServer implements LocalServer {
     }
 
     /**
-     * Lets a load balancer find out or verify which file a request leads to. This matters when an index or fallback
-     * file is served, such as {@code /index.html} for {@code /}. The load balancer uses the {@link
-     * LocalContent#FILE_HEADER} request header in two ways:
+     * Handles the {@link LocalContent#FILE_HEADER} request header. A load balancer sends this header because the file
+     * served can differ from the requested path, as with {@code /index.html} for {@code /}.
      *
      * <ul>
-     * <li>To ask which file would be served. The response names the file.
-     * <li>To state which file it expects. The response is 503 if a different file would be served.
+     * <li>If the header is a query, the response names the file that would be served.
+     * <li>If the header names the expected file, a mismatch results in a 503.
      * </ul>
      *
      * @return the response, or empty if the request should be served normally
@@ -209,7 +208,8 @@ public final class FileServer implements LocalServer {
         DocumentRoot.Entry file = ((Resolver.StaticFile) answer).file();
         FileResponses responses = new FileResponses(root, resolver, request.headers(), multiparts);
         Response response = responses.of(file);
-        // Do not cache fallbacks or symlinked files, because they depend on directories that the cache does not check.
+        // Do not cache fallback files or files behind a symlink. They depend on directories that the cache does not
+        // check for changes.
         String ownPath = path.endsWith("/") ? path + file.name() : path;
         if (file.path().equals(ownPath) && responses.sources().stream().noneMatch(root::isLinked)) {
             lookup.keep(response, settings.dir(), responses.sources());
@@ -238,7 +238,7 @@ public final class FileServer implements LocalServer {
         bugs.add(cause);
     }
 
-    /** Adds {@code change} to the number of uploads with a long header line, and returns the new count. */
+    /** Adjusts the count of uploads that have a long header line. Returns the new count. */
     int countLongUploads(int change) {
         longUploads += change;
         return longUploads;

@@ -8,10 +8,10 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
 /**
- * Creates the file servers of a process, which share one cache and one directory for temporary files.
+ * Creates file servers. All file servers in a process share one cache and one directory for temporary files.
  *
- * <p>This is a separate class so that backends that serve no files never load {@link LocalServer}. A lambda in {@code
- * FilesModule} would load that type in every backend, and cause unneeded proxy classes to be preloaded.
+ * <p>Do not replace this class with a lambda in {@code FilesModule}. Every backend would then load {@link LocalServer}
+ * and further proxy classes, even if it serves no files.
  */
 public final class FileServers implements DirectoryServers {
     private final TemporaryFiles temporary;

@@ -76,9 +76,9 @@ final class Resolver {
     }
 
     /**
-     * Returns the percent-encoded path of the index or fallback file that {@code answer} serves, such as {@code
-     * /index.html} for a request for {@code /}. Returns {@link LocalContent#NO_SUBSTITUTE} if no other file takes the
-     * place of {@code path}.
+     * Returns the percent-encoded path of the index or fallback file that is served instead of {@code path}. For
+     * example, {@code /index.html} may be served for {@code /}. Returns {@link LocalContent#NO_SUBSTITUTE} if there is
+     * no such substitution.
      */
     static String substitute(String path, Answer answer) {
         String served = path;
@@ -91,11 +91,11 @@ final class Resolver {
     }
 
     /**
-     * Finds the PHP script that {@code path} names, such as {@code /index.php} in {@code /index.php/blog}. The script
-     * is the first segment that ends in .php and is not a directory.
+     * Finds the PHP script for a request path. For example, the script for {@code /index.php/blog} is {@code
+     * /index.php}. Directories named {@code *.php} are skipped.
      *
-     * <p>If that file does not exist, the answer is 404. This keeps {@code /picture.jpg/x.php} from running an uploaded
-     * picture as PHP.
+     * <p>A missing script results in a 404. This prevents a request for {@code /picture.jpg/x.php} from executing an
+     * uploaded picture.
      */
     private Optional<Answer> script(String path) throws IOException {
         String segments = path + "/";

@@ -21,8 +21,8 @@ import java.util.List;
 /**
  * A complete response.
  *
- * @param body a sequence of heap buffers and file regions; the kernel sends the regions directly
- * @param file the resource to close after the response has been sent
+ * @param body the parts of the body. Each part is a heap buffer or a zero-copy file region
+ * @param file closed after the response has been sent
  */
 record Response(HttpResponse head, List<Object> body, Closeable file) {
 

@@ -31,8 +31,8 @@ public final class TemporaryFiles {
     private final AtomicLong usedBytes = new AtomicLong();
 
     /**
-     * @param preferred the directory to use if it is writable. The system's temporary directory is often small or
-     *     memory-backed
+     * @param preferred where to put the files, if writable. The fallback is the system's temporary directory, which is
+     *     often small or held in RAM
      */
     public TemporaryFiles(Optional<Path> preferred) {
         this.preferred = preferred;

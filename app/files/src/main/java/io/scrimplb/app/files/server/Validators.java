@@ -18,9 +18,10 @@ import java.util.stream.Stream;
 record Validators(String etag, long modified) {
 
     /**
-     * Builds the ETag from a file's modification time and size, so that identical copies get the same ETag on all
-     * machines. The encoding is appended with a dot, as in {@code .gzip}, because load balancers use the suffix {@code
-     * -gzip} for responses that they compress themselves.
+     * Builds the ETag from a file's modification time and size, so that it is the same on all machines.
+     *
+     * <p>A precompressed file gets a suffix such as {@code .gzip}. This deliberately differs from {@code -gzip}, the
+     * suffix for responses compressed by a load balancer.
      */
     static Validators of(Instant modified, long size, Optional<String> encoding) {
         String time = Long.toHexString(modified.getEpochSecond())
@@ -47,8 +48,7 @@ record Validators(String etag, long modified) {
 
     /**
      * Returns whether the request can be answered with 304 Not Modified. {@code If-Modified-Since} must equal the
-     * file's time exactly. An older file does not count as unchanged, because a rollback may have replaced the client's
-     * version with an older one.
+     * file's modification time exactly, because a rollback can move that time backwards.
      */
     boolean isUnchanged(HttpHeaders request) {
         return request.contains(HttpHeaderNames.IF_NONE_MATCH)

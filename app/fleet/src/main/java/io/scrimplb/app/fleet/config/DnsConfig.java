@@ -13,12 +13,12 @@ import java.util.Optional;
  * The DNS settings of a load balancer.
  *
  * @param handOut whether this load balancer's addresses are included in DNS answers
- * @param publicAddresses the addresses to publish; empty to use its cluster address
- * @param weight its share of weighted answers when all load balancers are equally busy, from 1 to 1000
+ * @param publicAddresses the addresses to publish; empty to use the cluster address
+ * @param weight this load balancer's relative weight in DNS answers, before adjusting for load; from 1 to 1000
  * @param ttl how long resolvers may cache an answer; at least 1 s
- * @param maxStopWait the maximum time that a stopping load balancer keeps serving after it is removed from the answers
- * @param server empty if this load balancer does not answer queries
- * @param update empty if it does not maintain records on an external name server
+ * @param maxStopWait the maximum time that a stopping load balancer keeps serving after its removal from DNS
+ * @param server the settings of the built-in name server, if enabled
+ * @param update the settings for updating an external name server, if enabled
  */
 public record DnsConfig(
         boolean handOut,
@@ -30,8 +30,8 @@ public record DnsConfig(
         Optional<Update> update)
         implements RoutingHints {
     /**
-     * The defaults for a load balancer without a {@code dns} section. It runs no name server, but load balancers that
-     * do will include its address in their answers.
+     * The defaults for a load balancer without a {@code dns} section. Such a load balancer runs no name server. Its
+     * address still appears in the DNS answers of other load balancers.
      */
     public static final DnsConfig NONE =
             new DnsConfig(true, List.of(), 100, Duration.ZERO, Duration.ZERO, Optional.empty(), Optional.empty());
@@ -56,13 +56,13 @@ public record DnsConfig(
     }
 
     /**
-     * The authoritative name server. All names are in lower case, without a dot at the end.
+     * Settings of the built-in authoritative name server. All names are in lower case, without a trailing dot.
      *
-     * @param names names in the zone that get the same answers as the zone itself; may begin with {@code *.}
-     * @param records records other than the addresses of the load balancers
-     * @param nameServers empty for one with the name {@code ns.ZONE}
-     * @param addressesPerAnswer 1 to 12
-     * @param rateLimit UDP responses per second to one network; 0 for no limit
+     * @param names additional names that resolve to the same addresses as the zone name; may begin with {@code *.}
+     * @param records fixed records to serve in addition to the load balancers' addresses
+     * @param nameServers the zone's name servers. If the list is empty, {@code ns.ZONE} is used
+     * @param addressesPerAnswer the maximum number of addresses in an answer, from 1 to 12
+     * @param rateLimit the maximum number of UDP responses per second to one network; 0 for no limit
      */
     public record Server(
             InetSocketAddress address,
@@ -109,10 +109,10 @@ public record DnsConfig(
     }
 
     /**
-     * Settings for maintaining records on an external name server.
+     * Settings for updating an external name server.
      *
-     * @param name the name whose A and AAAA records are maintained
-     * @param zone the zone on that server that contains the name
+     * @param name the host name whose A and AAAA records are updated
+     * @param zone the DNS zone that contains {@code name}
      */
     public record Update(String name, String zone, DnsProvider target) {}
 }

@@ -12,11 +12,11 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Settings of the orchestrator.
+ * Settings of the orchestrator, which adds and removes machines.
  *
- * @param primary the name of the member that may add and remove machines; empty when a database is used, and optional
- *     in a dry run
- * @param groups the groups of machines to scale, which have unique names
+ * @param primary the name of the member that is allowed to scale. Empty if the cluster uses a database. Optional in a
+ *     dry run
+ * @param groups the machine groups to scale, each with a unique name
  */
 public record OrchestratorConfig(Optional<String> primary, boolean dryRun, Optional<URI> prometheus, List<Group> groups)
         implements RoutingHints {
@@ -52,16 +52,18 @@ public record OrchestratorConfig(Optional<String> primary, boolean dryRun, Optio
         }
     }
 
-    /** The delays and timeouts of a group. Each is documented by the configuration key of the same name. */
+    /**
+     * The delays and timeouts of a machine group. For their meanings, see the configuration keys with the same names.
+     */
     public record Timing(
             Duration sustain, Duration coolDown, Duration joinTimeout, Duration drainTime, Duration lostAfter) {}
 
     /**
-     * A scaling rule. It calls for another machine when a measured value exceeds {@code above}, and allows removing one
-     * when the value is under {@code below}.
+     * A scaling rule, which compares a measured value with two thresholds.
      *
-     * @param query a PromQL query that supplies the value; present if and only if {@code metric} is empty
-     * @param below the lower threshold, which is less than {@code above}
+     * @param query a PromQL query for the value. Exactly one of {@code metric} and {@code query} is present
+     * @param above the upper threshold; a higher value calls for another machine
+     * @param below the lower threshold; a lower value allows a machine to be removed
      */
     public record Rule(Optional<Metric> metric, Optional<String> query, double above, double below) {
         /** Returns the metric name or the query, for use in messages. */
@@ -99,8 +101,7 @@ public record OrchestratorConfig(Optional<String> primary, boolean dryRun, Optio
     }
 
     /**
-     * Settings for creating and removing machines. Which values are needed depends on {@code type}, and validation
-     * ensures that those are set.
+     * Settings for creating and removing machines. Each provider type uses only some of the values.
      *
      * @param start shell commands that start Scrimp on a new machine
      * @param token the bearer token, or empty if there is none
@@ -114,6 +115,9 @@ public record OrchestratorConfig(Optional<String> primary, boolean dryRun, Optio
         }
     }
 
-    /** The server to order from a cloud provider, using the provider's identifiers. Unset values are empty strings. */
+    /**
+     * Specifies the kind of cloud server to create. The values are provider-specific identifiers, or empty strings if
+     * unset.
+     */
     public record Server(String region, String size, String image, List<String> sshKeys, String network) {}
 }

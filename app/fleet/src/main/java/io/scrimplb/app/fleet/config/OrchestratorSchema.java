@@ -175,9 +175,8 @@ public final class OrchestratorSchema implements ConfigSection {
                     PRIMARY,
                     "has no effect with the postgresql store, which elects the master with a lease; remove it");
         } else if (!database && !all.has(PRIMARY) && !all.is(DRY_RUN, dry -> dry)) {
-            // Without a database, the operator must name the one orchestrator that may add and remove machines. An
-            // orchestrator cannot tell whether the others are down or merely unreachable, so several could otherwise
-            // act at once.
+            // Only one orchestrator may add and remove machines. Without a database, an election could produce two
+            // winners during a network partition. So the operator must choose the orchestrator.
             problems.add(
                     all,
                     PRIMARY,

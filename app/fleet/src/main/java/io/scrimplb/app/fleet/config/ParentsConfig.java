@@ -29,8 +29,8 @@ public record ParentsConfig(
     }
 
     /**
-     * Returns the tunnel mode in effect. It decides whether parent load balancers connect to this one directly, or send
-     * their requests through a tunnel that this one opens.
+     * Returns the effective tunnel mode, which decides whether parents reach this load balancer directly or through a
+     * tunnel.
      */
     public TunnelMode tunnel() {
         return configuredTunnel.orElse(cluster.invited() ? TunnelMode.AUTO : TunnelMode.OFF);

@@ -6,9 +6,9 @@ import java.util.Optional;
 /**
  * Settings for storing the shared configuration.
  *
- * @param database always present if the type is {@code POSTGRESQL}. With the embedded store, only {@code scrimp store}
- *     uses it
- * @param pullInterval how often to poll the database while notifications are not working
+ * @param database the connection settings, required for {@code POSTGRESQL}. For {@code EMBEDDED} they are optional and
+ *     used only by the {@code scrimp store} command
+ * @param pullInterval how often to poll if database notifications are not working
  * @param probeInterval how often to test whether notifications are working
  */
 public record StoreConfig(Type type, Optional<Login> database, Duration pullInterval, Duration probeInterval) {

@@ -1,4 +1,7 @@
-/** The sections {@code dns}, {@code virtual-ip}, {@code orchestrator}, {@code store} and {@code parents} of the configuration. */
+/**
+ * Defines these configuration sections: {@code dns}, {@code virtual-ip}, {@code orchestrator}, {@code store} and {@code
+ * parents}.
+ */
 @NullMarked
 package io.scrimplb.app.fleet.config;
 

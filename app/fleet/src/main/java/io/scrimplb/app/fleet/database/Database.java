@@ -41,10 +41,10 @@ public final class Database {
     }
 
     /**
-     * Opens a connection in auto-commit mode. Blocks for up to {@link #timeout} for each host. A server that stops answering
-     * makes the connection fail after that time.
+     * Opens a connection in auto-commit mode. The configured {@link #timeout} applies to each host that is tried, and
+     * later to each response.
      *
-     * @param purpose one word, which {@code pg_stat_activity} shows after {@code scrimp-}
+     * @param purpose a one-word label. The connection appears in {@code pg_stat_activity} as {@code scrimp-PURPOSE}
      */
     public Connection open(String purpose) throws SQLException {
         Properties properties = new Properties();

@@ -30,7 +30,8 @@ public final class ReconnectingConnection implements AutoCloseable {
     }
 
     /**
-     * Runs idempotent work, retrying once if the server had closed the cached connection, for example after a restart.
+     * Runs an idempotent operation. Retries once if the cached connection turns out to be closed, for example after a
+     * database restart.
      */
     public <T> T repeatable(Work<T> work) throws SQLException {
         boolean kept = connection != null;

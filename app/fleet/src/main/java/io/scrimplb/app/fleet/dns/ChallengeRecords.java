@@ -8,13 +8,13 @@ import java.util.Map;
 import java.util.function.LongSupplier;
 
 /**
- * The ACME TXT records that this load balancer asks the cluster's name servers to serve. They are distributed in its
- * heartbeats. Thread-safe.
+ * This load balancer's ACME challenge records (TXT). Heartbeats carry the records to the cluster's name servers.
+ * Thread-safe.
  */
 final class ChallengeRecords implements TxtStore {
     /**
-     * How long an ACME challenge record is served at most. This is ample for validation, and it cleans up records left
-     * behind by aborted certificate orders.
+     * Maximum lifetime of an ACME challenge record. Validation needs far less time. The limit exists to clean up after
+     * aborted certificate orders.
      */
     static final Duration LIFETIME = Duration.ofMinutes(10);
 

@@ -10,17 +10,16 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * The status message that a load balancer sends to the cluster's name servers every second. Values that exceed the
- * limits are truncated.
+ * The status that a load balancer sends to the cluster's name servers every second. Oversized values are truncated.
  *
- * @param addresses the sender's public addresses; empty if it must not appear in DNS answers at the moment
- * @param weight the sender's relative weight in weighted DNS answers, from 1 to {@value #MAX_WEIGHT}
- * @param replaced whether a new process is about to serve on the same addresses
+ * @param addresses the sender's public addresses; empty to stay out of DNS
+ * @param weight the sender's weight in DNS answers, from 1 to {@value #MAX_WEIGHT}
+ * @param replaced whether a new process is about to take over the sender's addresses
  * @param duty the sender's role in DNS
- * @param stopWaitMillis how long resolvers may cache the sender's DNS answers. A receiver that shuts down keeps serving
- *     for this long. 0 if no other load balancer could take its clients
- * @param leftOut the IDs of load balancers to exclude from DNS answers, each with a duration in milliseconds
- * @param challenges the ACME TXT values that the name servers must serve, each mapped to its record name
+ * @param stopWaitMillis how long the receiver should delay its own shutdown to let DNS caches expire; 0 if there is no
+ *     other load balancer
+ * @param leftOut the IDs of the load balancers to exclude from DNS, each with a duration in milliseconds
+ * @param challenges the ACME TXT records to serve. Each key is a record's text, mapped to the record's name
  */
 record DnsHeartbeat(
         @SkipInvalid List<InetAddress> addresses,
@@ -46,14 +45,14 @@ record DnsHeartbeat(
             DnsHeartbeat.class);
 
     enum Duty {
-        /** The sender publishes no DNS records. It only reports its own state to the load balancers that do. */
+        /** The sender only reports its own state, and leaves publishing DNS records to other load balancers. */
         NONE,
-        /**
-         * The sender asks all other load balancers for their heartbeats. It publishes their addresses in DNS, and so
-         * must know which of them are alive.
-         */
+        /** The sender publishes the live load balancers in DNS, so it needs heartbeats from all of them. */
         WATCHES,
-        /** Like {@code WATCHES}, but the sender can also update records on an external name server. */
+        /**
+         * The sender asks all other load balancers for their heartbeats, and can also update records on an external
+         * name server.
+         */
         UPDATES
     }
 

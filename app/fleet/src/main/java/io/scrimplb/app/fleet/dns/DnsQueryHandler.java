@@ -28,16 +28,16 @@ final class DnsQueryHandler {
     static final int MAX_BYTES = 1_232;
 
     /**
-     * A UDP response may be at most this many bytes larger than its query, which limits amplification attacks. It is
-     * enough for 12 IPv6 addresses. Longer answers require TCP, where the source address cannot be spoofed.
+     * How much larger a UDP response may be than its query. The limit curbs amplification attacks, but leaves room for
+     * 12 IPv6 addresses. Longer answers require TCP, where the source address cannot be spoofed.
      */
     static final int MAX_GROWTH_BYTES = 12 * 28;
 
     private static final int PLAIN_UDP_BYTES = 512;
 
     /**
-     * A malformed query gets an error response only if its source port is at least this high. Lower ports may belong to
-     * services such as chargen, time and NTP. These answer any datagram, so responding could start an endless exchange.
+     * Malformed queries from source ports below this value get no error response. Services on low ports, such as
+     * chargen, time and NTP, answer any datagram, so responding could start an endless exchange.
      */
     private static final int FIRST_CLIENT_PORT = 1_024;
 
@@ -81,9 +81,13 @@ final class DnsQueryHandler {
     /**
      * Returns whether it is safe to answer a malformed query with an error.
      *
-     * <p>By spoofing an address, an attacker can make this server and another UDP service answer each other forever. So
-     * datagrams that may come from such a service get no answer. One sign is a source port below 1024. Another is a
-     * question count above 1, which is what plain text looks like when it is read as a DNS header.
+     * <p>By spoofing an address, an attacker can make this server and another UDP service answer each other forever. To
+     * prevent such a loop, two kinds of datagram get no answer:
+     *
+     * <ul>
+     * <li>Datagrams from a port below 1024, where such services run.
+     * <li>Datagrams with a question count above 1, which are probably plain text rather than DNS.
+     * </ul>
      */
     private static boolean mayGetError(byte[] query, InetSocketAddress client) {
         return client.getPort() >= FIRST_CLIENT_PORT && query[4] == 0 && (query[5] == 0 || query[5] == 1);

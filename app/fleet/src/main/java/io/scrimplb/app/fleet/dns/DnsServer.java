@@ -37,11 +37,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Manages the name server's sockets and the single thread that serves them. Thread-safe.
+ * Manages the name server's sockets and its single thread. Thread-safe.
  *
- * <p>Each host address gets its own UDP socket, because a client accepts a response only from the address that it
- * queried, and a wildcard socket cannot choose its source address. All sockets use SO_REUSEPORT, so that a new process
- * can start answering before the old process exits.
+ * <p>There is one UDP socket per local address. A wildcard socket might reply from the wrong address, and the client
+ * would ignore the reply. All sockets use SO_REUSEPORT, so that a new process can start before the old one exits.
  */
 final class DnsServer implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(DnsServer.class);

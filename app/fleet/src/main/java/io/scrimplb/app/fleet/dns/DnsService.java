@@ -32,8 +32,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Implements a load balancer's DNS duties. It tells the other load balancers whether its addresses may be published. If
- * configured, it also answers queries and updates records on an external name server. Thread-safe.
+ * The DNS service of one load balancer. Sends heartbeats that tell peers whether to list this load balancer in DNS. Can
+ * also run the built-in name server or update an external name server. Thread-safe.
  */
 public final class DnsService implements AutoCloseable {
     public static final Descriptor DNS_QUERIES = new Descriptor("scrimp_dns_queries_total", "DNS queries.");
@@ -48,21 +48,20 @@ public final class DnsService implements AutoCloseable {
     private static final Duration TICK = Duration.ofMillis(250);
     private static final int TICKS_PER_HEARTBEAT = 4;
     /**
-     * The time allowed for all name servers to learn that a load balancer is shutting down. The load balancer keeps
-     * serving for this long in addition to the DNS TTL.
+     * How long it takes all name servers to learn of a shutdown. A stopping load balancer keeps serving for this time
+     * plus the DNS TTL.
      */
     private static final Duration SPREADING = Duration.ofSeconds(1);
     /**
-     * The longest delay between startup and opening the DNS port.
+     * The deadline for opening the DNS port after startup.
      *
-     * <p>The port normally opens as soon as this process knows which addresses to answer with. During a restart it
-     * shares the port with the old process, so opening sooner would divert queries that only the old process can
-     * answer.
+     * <p>Before the deadline, the port opens only when there are addresses to publish. During a restart, the old and
+     * new processes share the port, so opening early would attract queries that we cannot answer.
      */
     private static final long LATEST_OPENING_NANOS = TimeUnit.SECONDS.toNanos(5);
     /**
-     * A load balancer's DNS weight is scaled by its percentage of idle CPU time. This lower limit ensures that a fully
-     * busy one still gets some clients.
+     * A load balancer's DNS weight is proportional to its idle CPU percentage. This lower bound ensures that a fully
+     * loaded machine still gets some clients.
      */
     private static final int MIN_IDLE_PERCENT = 5;
 
@@ -85,8 +84,8 @@ public final class DnsService implements AutoCloseable {
     // Guarded by this.
     private final LiveBalancers live = new LiveBalancers(startedNanos);
     /**
-     * The IDs of the load balancers that are temporarily kept out of DNS answers, each mapped to the {@code
-     * System.nanoTime()} at which that ends.
+     * The load balancers that are temporarily excluded from DNS answers. Maps each ID to the end of its exclusion, as a
+     * {@code System.nanoTime()} value.
      */
     private final Map<String, Long> leftOut = new HashMap<>();
 
@@ -103,8 +102,8 @@ public final class DnsService implements AutoCloseable {
     private volatile boolean listening;
 
     /**
-     * @param virtual the virtual IP addresses of this load balancer, whether or not it currently holds them
-     * @param cluster identifies this member, even while it has not joined a cluster and {@code peers} has no view
+     * @param virtual this load balancer's virtual IP addresses, including any that it does not hold now
+     * @param cluster supplies this member's identity, which is needed even before it has joined
      * @param ready whether this load balancer can serve clients
      */
     public DnsService(
@@ -162,7 +161,11 @@ public final class DnsService implements AutoCloseable {
                 : config.publicAddresses();
     }
 
-    /** @throws IOException if the port of the name server is in use or not permitted; the message is one line */
+    /**
+     * Checks that the name server can bind its port.
+     *
+     * @throws IOException with a one-line message if the port is in use or permission is denied
+     */
     public void checkPort() throws IOException {
         if (server != null) {
             server.probe();
@@ -188,16 +191,14 @@ public final class DnsService implements AutoCloseable {
     }
 
     /**
-     * Temporarily removes a load balancer from the answers of all name servers in the cluster. This takes effect within
-     * a second, although resolvers may cache the address for the TTL. Does not block.
+     * Temporarily excludes a load balancer from DNS responses throughout the cluster. Does not block. The change takes
+     * effect within a second, but resolvers may cache the address until its TTL expires.
      *
-     * <p>The exclusion expires by itself, in case the caller dies. Call this method again to replace the duration, or
-     * pass zero to cancel.
+     * <p>The exclusion is time-limited in case the caller crashes. A later call overrides the duration. If all live
+     * load balancers are excluded, the exclusions are ignored.
      *
-     * <p>Exclusions are ignored if they would leave no live load balancer in the answers.
-     *
-     * @param id the {@link Member#id}, which may be this load balancer's own ID
-     * @param time the duration, at most 10 minutes
+     * @param id the load balancer's {@link Member#id}; may be our own
+     * @param time the duration, at most 10 minutes; zero cancels the exclusion
      */
     public synchronized void leaveOut(String id, Duration time) {
         leftOut.put(
@@ -249,14 +250,14 @@ public final class DnsService implements AutoCloseable {
     }
 
     /**
-     * Samples the CPU load. Call this without holding this object's lock, because it reads files and would delay
-     * incoming heartbeats.
+     * Samples the CPU load, which involves reading files. The caller must not hold this object's lock, or incoming
+     * heartbeats would be delayed.
      */
     private void measureLoad() {
         double load = ((OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean()).getCpuLoad();
         if (load >= 0) {
-            // Average the idle CPU time, which determines the DNS weight, over about ten heartbeats. Clients react to a
-            // new weight only after the TTL, so a fast-changing weight would make the load oscillate.
+            // Smooth the idle CPU time over about ten heartbeats, so that the DNS weight changes slowly. Clients see a
+            // new weight only after the TTL, so fast changes would make the load oscillate.
             double before = idle;
             idle = before + (1 - load - before) / 10;
         }
@@ -305,8 +306,8 @@ public final class DnsService implements AutoCloseable {
         answers = next;
         boolean settled = live.isSettled(now);
         badAnswers.set(settled ? live.fault().stream().toList() : List.of());
-        // Normally, only one chosen load balancer updates the external name server. One whose last update failed also
-        // keeps trying, even after a peer has taken over, because only a successful update clears its warning.
+        // Normally one elected load balancer updates the external name server. If our last update failed, retry even if
+        // we are no longer elected. Otherwise our warning about the failure would never clear.
         boolean updates = (updater != null && updater.problem().isPresent())
                 || live.updater(view, now)
                         .filter(member -> member.id().equals(view.self().id()))
@@ -372,9 +373,9 @@ public final class DnsService implements AutoCloseable {
 
     /**
      * Stops sending heartbeats and updating records. Queries are answered from the last known state until {@link
-     * #close}.
+     * #close} is called.
      *
-     * @param successor whether a new process will serve on the same addresses, which should then stay in the answers
+     * @param successor true if a new process takes over this load balancer's addresses. The addresses then stay in DNS
      */
     public void detach(boolean successor) {
         if (successor) {

@@ -19,18 +19,18 @@ import java.util.concurrent.TimeUnit;
  */
 final class LiveBalancers {
     /**
-     * A load balancer is considered dead after three missed heartbeats. The cluster's own failure detection takes up to
-     * 4 s, or longer in a large cluster.
+     * A load balancer is considered dead after three missed DNS heartbeats. For comparison, the cluster membership
+     * protocol can take 4 s or more to detect a failure.
      */
     static final long SILENCE_NANOS = TimeUnit.SECONDS.toNanos(3);
 
     /**
-     * How long to collect heartbeats before deciding which load balancers are alive. The wait applies after this
-     * process starts, and after it has been suspended.
+     * How long to collect heartbeats before deciding which load balancers are alive. Applies when this process starts
+     * or resumes from suspension.
      */
     static final long LISTEN_NANOS = TimeUnit.MILLISECONDS.toNanos(1_500);
 
-    /** How long DNS answers keep listing a load balancer while its process is being replaced. */
+    /** How long a load balancer stays in DNS responses while its process is being replaced. */
     static final long REPLACEMENT_NANOS = TimeUnit.SECONDS.toNanos(20);
 
     private record Received(Member from, DnsHeartbeat heartbeat, long nanos) {
@@ -55,8 +55,8 @@ final class LiveBalancers {
      * Stores a heartbeat and discards senders that have been silent for a long time. Returns whether the sender is new.
      */
     boolean receive(Member from, DnsHeartbeat heartbeat, long now) {
-        // Forget members that have been silent for a long time. But a member's last heartbeat may ask to keep some load
-        // balancers out of DNS, so hold on to it until that request expires.
+        // Discard old heartbeats. A heartbeat may say to leave a load balancer out of DNS for some time. Keep such a
+        // heartbeat until that time is up.
         latest.values()
                 .removeIf(each -> now - each.nanos() > REPLACEMENT_NANOS
                         && each.heartbeat().leftOut().keySet().stream().noneMatch(id -> each.leavesOut(id, now)));
@@ -121,8 +121,8 @@ final class LiveBalancers {
     }
 
     /**
-     * Returns the ACME challenge records that load balancers have asked the name servers to serve, as a map from TXT
-     * value to record name. A few missed heartbeats do not remove a load balancer's records.
+     * Returns the ACME challenge records of all load balancers, as a map from TXT value to record name. The records are
+     * kept even if a load balancer misses a few heartbeats.
      */
     Map<String, String> challenges() {
         Map<String, String> all = new HashMap<>();
@@ -151,9 +151,7 @@ final class LiveBalancers {
                 .map(address -> FleetProblem.DNS_PRIVATE_ADDRESS.of(address));
     }
 
-    /**
-     * Returns whether clients would have another load balancer to go to if the one with the given {@code id} stopped.
-     */
+    /** Returns whether any load balancer other than the given one is available to clients. */
     boolean canSpare(String id, long now) {
         return latest.values().stream()
                 .anyMatch(other -> !other.from().id().equals(id)
@@ -171,8 +169,8 @@ final class LiveBalancers {
     }
 
     /**
-     * Returns the member responsible for updating the external name server, which is the oldest live member able to do
-     * so.
+     * Returns the member that should update the external name server. Among the live members that can do so, the oldest
+     * is chosen.
      */
     Optional<Member> updater(PeerView view, long now) {
         return view.all().stream()
@@ -186,8 +184,8 @@ final class LiveBalancers {
     }
 
     /**
-     * Returns how long this load balancer should keep serving after it leaves DNS, so that resolver caches can expire.
-     * Each name server states a time in its heartbeats, and the longest applies.
+     * Returns how long this load balancer should keep serving after its address is removed from DNS. The result is the
+     * longest cache lifetime that any name server has reported.
      */
     long stopWaitMillis() {
         return latest.values().stream()

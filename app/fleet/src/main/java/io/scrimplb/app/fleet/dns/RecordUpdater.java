@@ -45,10 +45,7 @@ public final class RecordUpdater {
     private Set<InetAddress> written = Set.of();
 
     private long triedNanos;
-    /**
-     * Determines the backoff before the next write. It is 0 before the first write and 1 after a success, and each
-     * failure adds 1.
-     */
+    /** The number of write attempts, which determines the backoff delay. A successful write resets it to 1. */
     private int attempts;
 
     private final Problems problems = new Problems();
@@ -104,8 +101,7 @@ public final class RecordUpdater {
         try {
             RecordSet ipv4 = records(addresses, true);
             RecordSet ipv6 = records(addresses, false);
-            // Write the A and AAAA records, starting with a type that has addresses. Clearing the other type first
-            // could briefly leave the name with no address at all.
+            // Write a non-empty record set first, so that the DNS name is never left without an address.
             for (RecordSet set : ipv4.addresses().isEmpty() ? List.of(ipv6, ipv4) : List.of(ipv4, ipv6)) {
                 store.replace(set);
             }

@@ -32,13 +32,16 @@ import org.xbill.DNS.Section;
 import org.xbill.DNS.Type;
 
 /**
- * The DNS records that the built-in name server answers from. Not thread-safe.
+ * The DNS records of the built-in name server. Not thread-safe.
  *
- * <p>Besides the configured zone, the server answers for any name of the form {@code _acme-challenge.DOMAIN}, treating
- * it as a zone of its own. A domain hosted elsewhere can thus delegate just its ACME challenges to this server.
+ * <p>Besides the configured zone, the server treats every name of the form {@code _acme-challenge.DOMAIN} as a separate
+ * zone. This lets a domain keep its existing DNS provider and delegate only ACME challenges to this server.
  */
 final class Zone {
-    /** TTL for the records of explicitly configured name servers, which do not change as load balancers come and go. */
+    /**
+     * The TTL for explicitly configured name servers. It can be long, because their records do not depend on which load
+     * balancers are running.
+     */
     private static final long SERVER_TTL_SECONDS = 3_600;
 
     private static final int MAX_STRING_BYTES = 255;
@@ -55,17 +58,17 @@ final class Zone {
     /** Names that resolve to the load balancers. */
     private final Set<Name> balanced = new HashSet<>();
     /**
-     * The names that have address records, and all their parent names within the zone. A parent name counts as existing
-     * even without records, so it must not get NXDOMAIN (RFC 8020).
+     * Names that must not get an NXDOMAIN response. Contains every name with an address record, plus its ancestors
+     * within the zone (RFC 8020).
      */
     private final Set<Name> existing = new HashSet<>();
     /** The wildcard names without their first label, such as {@code example.com} for {@code *.example.com}. */
     private final Set<Name> aboveWildcards = new HashSet<>();
     /**
-     * The records from the configuration, by name. Their parent names are included with an empty list.
+     * The configured records, by name.
      *
-     * <p>Contrary to RFC 4592, a name in this map can still match a wildcard. Otherwise, adding a record for {@code
-     * _acme-challenge.blog} would stop {@code blog} from resolving through {@code *}.
+     * <p>Parent names are included even if they have no records. For example, configuring {@code _acme-challenge.blog}
+     * also adds {@code blog} to the map. Wildcards still apply to {@code blog}, although RFC 4592 says otherwise.
      */
     private final Map<Name, List<Record>> fixed = new HashMap<>();
 
@@ -78,8 +81,8 @@ final class Zone {
     Zone(DnsConfig.Server config, Duration ttl, List<InetAddress> own, RandomGenerator random) {
         this.apex = name(config.zone());
         this.ttlSeconds = ttl.toSeconds();
-        // If no name servers are configured, our NS record lists only this server. Give it a short TTL in that case,
-        // because resolvers that have cached it ignore any other servers listed in the parent zone.
+        // Use a short TTL if no name servers are configured. Our NS record then lists only this server, so resolvers
+        // will not try the other servers until the record expires.
         this.serverTtlSeconds = config.nameServers().isEmpty() ? ttlSeconds : SERVER_TTL_SECONDS;
         this.ipv4 = new AddressPool(config, random);
         this.ipv6 = new AddressPool(config, random);
@@ -203,8 +206,8 @@ final class Zone {
         } else if (type == Type.A || type == Type.AAAA) {
             if (wildcard || balanced.contains(name)) {
                 if (empty) {
-                    // No load balancer address is known, so answer SERVFAIL. Resolvers then try another name server,
-                    // whereas they would cache an empty answer.
+                    // No load balancer address is known. SERVFAIL makes resolvers try another name server. An empty
+                    // answer would be cached instead.
                     response.getHeader().setRcode(Rcode.SERVFAIL);
                     return;
                 }

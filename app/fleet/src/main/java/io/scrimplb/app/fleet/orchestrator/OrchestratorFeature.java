@@ -29,8 +29,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Starts the {@link Orchestrator} if it is configured, and starts the {@link OrchestratorAgent} when the first request
- * from an orchestrator arrives. Their classes are not loaded before then. Thread-safe.
+ * Loads and starts the orchestration classes only when they are needed. The {@link Orchestrator} starts if it is
+ * configured. The {@link OrchestratorAgent} starts on the first request from an orchestrator. Thread-safe.
  */
 public final class OrchestratorFeature implements Feature {
     private static final Logger log = LoggerFactory.getLogger(OrchestratorFeature.class);

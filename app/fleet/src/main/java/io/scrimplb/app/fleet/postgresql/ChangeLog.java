@@ -54,10 +54,11 @@ final class ChangeLog {
     /**
      * Returns an up-to-date snapshot of the configuration documents.
      *
-     * <p>Normally, only the changes made since the snapshot {@code known} are read. But the database may no longer have
-     * the change at which that snapshot was taken, for example after a failover. All documents are then read again.
+     * <p>Normally, only new changes are read. If the database has lost changes, for example in a failover, everything
+     * is reread.
      *
-     * @return {@code known} itself if nothing has changed
+     * @param known the previous snapshot
+     * @return the same snapshot if nothing has changed
      */
     Mirror read(Connection connection, Mirror known) throws SQLException {
         // Check for new changes before starting a transaction, because usually there are none.
@@ -86,7 +87,7 @@ final class ChangeLog {
         return read;
     }
 
-    /** As {@link #read}, but first checks the version of the schema. */
+    /** Checks the database's schema version and then calls {@link #read}. */
     Mirror readFirst(Connection connection, Mirror known) throws SQLException {
         Migrations.require(connection, SCHEMA_VERSION);
         return read(connection, known);
@@ -210,8 +211,8 @@ final class ChangeLog {
     static Optional<Change> save(
             Connection connection, Edit edit, Optional<String> content, long seen, Duration lockWait)
             throws SQLException {
-        // Send the whole transaction in one round trip. It takes a global write lock, and a load balancer that hung
-        // between two round trips would block all other writers.
+        // The transaction holds a global write lock, so send it in one round trip. Otherwise this process could hang
+        // between statements and block all other writers.
         try (PreparedStatement call = prepare(
                 connection,
                 "SELECT set_config('lock_timeout', ?, true); SELECT * FROM scrimp.save(?, ?, nullif(?, ''), ?, ?, ?)",

@@ -20,9 +20,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Watches the database for configuration changes. One thread waits for PostgreSQL notifications on a dedicated
- * connection. Another reads the changes and sends test notifications, at the times that a {@link PollSchedule} chooses.
- * Thread-safe.
+ * Watches the database for configuration changes. Thread-safe.
+ *
+ * <p>One thread waits for PostgreSQL notifications on a dedicated connection. A second thread reads the changes and
+ * tests whether notifications work. {@link PollSchedule} controls the timing.
  */
 final class ChangeLogFollower {
     private static final String CHANGES = "scrimp_changes";
@@ -39,8 +40,8 @@ final class ChangeLogFollower {
     private final ReconnectingConnection connection;
     private final Reader reader;
     /**
-     * The channel on which this process sends itself test notifications to verify that notifications arrive. Its name
-     * is unique, so that the tests do not wake other processes.
+     * The PostgreSQL channel for testing whether notifications work. Each process has its own test channel, to avoid
+     * waking other processes.
      */
     private final String probes = "scrimp_probe_" + UUID.randomUUID().toString().replace("-", "");
 
@@ -52,8 +53,8 @@ final class ChangeLogFollower {
     private Worker.Scheduled next = Worker.Scheduled.NONE;
 
     /**
-     * Determines the backoff before reconnecting to listen for notifications. It grows each time the connection fails,
-     * and is reset when a notification arrives. Accessed only on the listener thread.
+     * Counts the attempts to open the notification connection. A higher count means a longer backoff. Receiving a
+     * notification resets the count. Accessed only on the listener thread.
      */
     private int attempts = 1;
 
@@ -149,8 +150,8 @@ final class ChangeLogFollower {
             }
             update(schedule::listening);
             while (!closed) {
-                // Wait for notifications without a timeout. The polling thread detects a dead connection by sending
-                // test notifications, and ends this wait by aborting the connection.
+                // No timeout is needed. If the connection dies, the polling thread notices that its test notifications
+                // are lost, and aborts the connection.
                 for (PGNotification notification :
                         opened.unwrap(PGConnection.class).getNotifications(0)) {
                     attempts = 0;

@@ -27,8 +27,7 @@ import java.util.concurrent.atomic.AtomicReference;
  */
 final class DatabaseDocuments implements PeerExchange.Store {
     /**
-     * Number of revisions per document that the API shows. As with the embedded store, this is the current revision
-     * plus 100.
+     * The API lists a document's current revision and up to 100 earlier ones. The embedded store has the same limit.
      */
     static final int MAX_HISTORY = 101;
 
@@ -51,9 +50,8 @@ final class DatabaseDocuments implements PeerExchange.Store {
     private volatile long lastRead = Long.MIN_VALUE;
 
     /**
-     * Set when the database has more documents than this load balancer has memory for. The single entry maps the
-     * database's latest change to the error message. Reading that many documents takes seconds, so it is not tried
-     * again until the database changes.
+     * Remembers that the documents did not fit in memory, so that the slow read is not repeated until the database
+     * changes. The only entry, if any, maps the change log position to the error message.
      */
     private volatile Map<Mirror.Position, String> unfit = Map.of();
 
@@ -74,8 +72,10 @@ final class DatabaseDocuments implements PeerExchange.Store {
     }
 
     /**
-     * Starts watching the database for changes, using the documents in {@code saved} until it responds. Blocks until
-     * the first read has succeeded or failed, but no longer than {@code limit}.
+     * Starts watching the database for changes, and waits for the first read to succeed or fail.
+     *
+     * @param saved the documents to use until the database responds
+     * @param limit the maximum time to wait
      */
     void start(Mirror saved, Duration limit) {
         mirror.set(saved);
@@ -116,10 +116,7 @@ final class DatabaseDocuments implements PeerExchange.Store {
         follower.readSoon();
     }
 
-    /**
-     * Uses a snapshot of the documents received from another load balancer, until the next database read confirms or
-     * replaces it.
-     */
+    /** Adopts another load balancer's copy of the documents. The next database read confirms or replaces the copy. */
     @Override
     public boolean adopt(Mirror other, Mirror.Position lost) {
         Mirror now = mirror.updateAndGet(
@@ -161,8 +158,8 @@ final class DatabaseDocuments implements PeerExchange.Store {
         if (stillUnfit != null) {
             throw new SQLException(stillUnfit);
         }
-        // If the copy loaded from disk marks any document as invalid, read and validate all documents again, once after
-        // startup. Scrimp may have been upgraded to a release that accepts that document.
+        // If any documents were rejected before a restart, validate all documents again on the first read. The restart
+        // may have been an upgrade to a version that accepts them.
         boolean judgeAgain = lastRead == Long.MIN_VALUE && !known.refusals().isEmpty();
         Mirror base = judgeAgain ? Mirror.EMPTY : known;
         Mirror read = failure.isPresent() ? log.readFirst(open, base) : log.read(open, base);

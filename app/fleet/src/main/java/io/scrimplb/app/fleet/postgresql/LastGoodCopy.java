@@ -29,18 +29,17 @@ final class LastGoodCopy {
     private static final String CHANGES = "changes.jsonl";
 
     /**
-     * Limits how many changed documents are saved incrementally, in {@code changes.jsonl}. Once this many have changed,
-     * or a tenth of all documents, the full copy is rewritten instead.
+     * The limit on incremental changes in {@code changes.jsonl}. At the limit, all documents are saved afresh. A full
+     * save also happens once a tenth of the documents have changed.
      */
     private static final int MAX_CHANGES = 100;
 
     private static final Logger LOG = LoggerFactory.getLogger(LastGoodCopy.class);
 
     /**
-     * The header line of a file of saved documents.
+     * The first line of a saved file. A file holds either a full copy or incremental changes.
      *
-     * @param base in the file of incremental changes, identifies the version of the full copy to which they apply;
-     *     empty in the full copy itself
+     * @param base for incremental changes, the ID of the full copy that they modify; otherwise empty
      */
     private record Head(@JsonUnwrapped Mirror.Position position, long digest, Optional<String> base) {
         Head(Mirror mirror, Optional<String> base) {
@@ -86,8 +85,8 @@ final class LastGoodCopy {
     }
 
     /**
-     * Reads the documents in {@code file} and applies them on top of the snapshot {@code onto}. If the file holds
-     * incremental changes to some other snapshot, as can happen after a crash, {@code onto} is returned unchanged.
+     * Applies the documents in {@code file} to the given snapshot and returns the result. After a crash, the file may
+     * hold changes that were meant for a different snapshot. Such a file is ignored.
      */
     private static Mirror read(Path file, Mirror onto) throws IOException {
         try (BufferedReader lines = Files.newBufferedReader(file)) {

@@ -21,8 +21,8 @@ final class Mirror {
     static final int MAX_DELETED = 1_000;
 
     /**
-     * Maximum number of documents held in memory. The database normally allows only half as many. This is a safeguard
-     * in case a peer sends more, or the owner of the tables bypasses the database's limit.
+     * Maximum number of documents in memory. The database normally holds at most half as many. Only a faulty peer or a
+     * manual edit of the database can exceed this limit.
      */
     static final int MAX_ENTRIES = 40_000;
 
@@ -47,9 +47,9 @@ final class Mirror {
     /**
      * The state of one document.
      *
-     * @param serial the serial of its latest change
-     * @param inForce its latest valid revision, or empty if it has never been valid
-     * @param refusal a message explaining why its latest change was rejected, or empty if it was accepted
+     * @param serial the serial number of the latest change
+     * @param inForce the latest valid revision, if any
+     * @param refusal the error message, if the latest change was rejected
      */
     record Entry(DocumentKey key, long serial, Optional<Revision> inForce, Optional<String> refusal) {
         boolean deleted() {
@@ -106,8 +106,8 @@ final class Mirror {
     }
 
     /**
-     * Returns whether {@code other} has no trace of any document in this snapshot, not even a record of its deletion.
-     * That suggests that it comes from a different or wiped database. Always false if this snapshot is empty.
+     * Returns true if this snapshot has documents and {@code other} has no record of any of them, not even of their
+     * deletion. This suggests that the database was replaced or wiped.
      */
     boolean isUnknownTo(Mirror other) {
         return !entries.isEmpty() && entries.keySet().stream().noneMatch(other.entries::containsKey);

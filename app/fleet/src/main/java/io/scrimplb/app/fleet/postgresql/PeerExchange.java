@@ -20,42 +20,43 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Fetches configuration changes from other load balancers when they do not arrive from the database.
+ * Fetches configuration changes from other load balancers when the database does not deliver them.
  *
- * <p>Load balancers send each other their positions in the change log, as {@link MemberReports}. One that is behind
- * first tries the database. If that does not help, it fetches the documents from a peer, page by page.
+ * <p>Load balancers tell each other their positions in the change log. A load balancer that is behind tries the
+ * database first, and then fetches the documents from a peer.
  *
- * <p>A database failover can lose recent changes. A load balancer without database access cannot notice this, so a peer
- * tells it, and it fetches all documents again. The fetched documents replace the local ones; merging would keep the
- * lost changes alive.
+ * <p>A database failover can lose recent changes. A load balancer without database access learns of the loss from a
+ * peer. It then replaces all its documents with the peer's, which discards the lost changes.
  *
- * <p>Times are {@link Worker#millis}. Must be used only on the worker thread.
+ * <p>All times come from {@link Worker#millis}. Must be used only on the worker thread.
  */
 final class PeerExchange {
     /**
-     * When a peer reports a configuration change that we lack, we try for this long to get it from the database before
-     * fetching it from the peer.
+     * How long to wait before fetching a missing configuration change from a peer. The delay gives the database a
+     * chance to deliver the change first.
      */
     static final long GRACE_MILLIS = 300;
 
-    /**
-     * How often to tell the peers again which configuration change this load balancer applied last, in case a message
-     * was lost.
-     */
+    /** Interval for resending this load balancer's change log position to its peers, in case a message was lost. */
     static final long REPEAT_MILLIS = 5_000;
 
     /** How long to wait for another load balancer to send one page of documents. */
     static final long PAGE_MILLIS = 2_000;
 
     /**
-     * Maximum size of one page of documents sent to a peer, in characters. It stays below the message limit of 65,536,
-     * and is enough for any single document.
+     * Documents are sent to peers in pages. This is the maximum page size, in characters. Any document fits in a page,
+     * and a page fits in a cluster message (65,536 characters).
      */
     static final int PAGE_CHARS = 60_000;
 
     private static final Logger LOG = LoggerFactory.getLogger(PeerExchange.class);
 
-    /** A load balancer's report of the latest change that it has applied, and of whether it has database access. */
+    /**
+     * A load balancer's report to its peers.
+     *
+     * @param position the last change that the sender applied
+     * @param connected whether the sender can use the database
+     */
     record Progress(Mirror.Position position, boolean connected) {}
 
     /** Asks a peer for the documents whose latest change has a serial number greater than {@code after}. */
@@ -75,10 +76,11 @@ final class PeerExchange {
         Mirror mirror();
 
         /**
-         * Replaces the local documents with a peer's snapshot, {@code other}. Normally, the snapshot must be newer than
-         * the local one. It may be older if the purpose is to undo a change that the database has lost in a failover.
+         * Replaces the local documents with a peer's snapshot if the snapshot is newer. An older snapshot is accepted
+         * only if the database has lost the latest local change.
          *
-         * @param lost the change to undo; ignored unless it is still the latest local change
+         * @param other the peer's snapshot
+         * @param lost the change that the database lost in a failover
          * @return whether the documents were replaced
          */
         boolean adopt(Mirror other, Mirror.Position lost);
@@ -108,8 +110,8 @@ final class PeerExchange {
         private final boolean whole;
         private final Mirror.Builder entries;
         /**
-         * The local change that this transfer is meant to undo, because the database has lost it, for example in a
-         * failover. It is {@code START} for an ordinary transfer, which only catches up.
+         * A change that the database has lost, for example in a failover. This transfer will undo the change locally.
+         * The value is {@code START} if nothing was lost.
          */
         private final Mirror.Position lost;
 
@@ -130,13 +132,13 @@ final class PeerExchange {
     private final Runnable onChange;
     private final MemberReports<Progress> positions;
 
-    /** Tells a load balancer that the latest change it has applied no longer exists in the database. */
+    /** Used to tell a peer that its latest change is no longer in the database. */
     private final Topic<Mirror.Position> losses;
 
     private final Map<String, Peer> peers = new HashMap<>();
     /**
-     * The IDs of peers that may be using a change that the database has lost in a failover. Each has reported a change
-     * that we lack, and cannot reach the database itself. We check on their behalf after our next database read.
+     * The IDs of peers whose latest change may have been lost in a database failover. These peers cannot reach the
+     * database, so we check on their behalf at our next read.
      */
     private final Set<String> unverified = new HashSet<>();
 
@@ -176,8 +178,8 @@ final class PeerExchange {
     }
 
     /**
-     * Tells the peers which configuration change this load balancer applied last, and starts fetching newer changes
-     * from a peer if necessary. Call this after every change and several times per second.
+     * Reports this load balancer's latest configuration change to the peers. If a peer has newer changes, this method
+     * may start fetching them. Call it several times per second, and also after every change.
      *
      * @param inForce the latest change applied locally
      * @param connected whether this load balancer can use the database
@@ -193,13 +195,12 @@ final class PeerExchange {
     }
 
     /**
-     * Tells a peer if its latest change no longer exists in the database, as can happen after a failover.
+     * Notifies a peer if the database has lost the peer's latest change, as can happen in a failover.
      *
-     * <p>A peer without database access cannot detect this itself. It would believe that it is ahead, and ignore new
-     * changes with lower serial numbers.
+     * <p>A peer without database access cannot notice the loss itself. The database reuses the lost serial numbers, so
+     * the peer would mistake new changes for old ones.
      *
-     * @return false if the check must be repeated later, because no database read has started since the peer reported
-     *     the change
+     * @return false if the check must be repeated after the next database read
      */
     private boolean settle(String id) {
         Peer peer = peers.get(id);
@@ -221,10 +222,10 @@ final class PeerExchange {
     }
 
     /**
-     * Selects a peer from which to fetch configuration changes that we lack.
+     * Selects a peer from which to fetch missing configuration changes.
      *
-     * <p>Only reports that arrived after our last database read count. A change reported earlier should have shown up
-     * in that read. If it did not, the database has lost it, for example in a failover, and it must not be copied.
+     * <p>Only peers that have reported since our last database read are considered. Changes reported earlier should
+     * have appeared in that read. If they did not, the database has lost them, and they must not be copied.
      */
     private Optional<String> source(long now) {
         return peers.entrySet().stream()
@@ -266,9 +267,8 @@ final class PeerExchange {
                 && !sentConnected
                 && position.serial() <= own
                 && !position.equals(store.mirror().position())) {
-            // This peer can read the database and yet lacks our latest change, so the database may have lost that
-            // change. We cannot reach the database to check. Force our position to be sent again, which makes the peer
-            // check for us.
+            // This peer can read the database but lacks our latest change, so the database may have lost the change. We
+            // cannot reach the database ourselves. Report the change again, which prompts the peer to check.
             positions.withdraw();
         }
         if (lacks(position)) {
@@ -286,9 +286,10 @@ final class PeerExchange {
     }
 
     /**
-     * Returns the next page of documents for a peer, ordered by the serial number of their latest change and starting
-     * above {@code after}. A document that is edited during the transfer gets a higher number, and so appears again on
-     * a later page.
+     * Returns the next page of documents for a peer, in order of serial number. Each edit gives a document a higher
+     * number, so a document edited during the transfer appears again on a later page.
+     *
+     * @param after only documents with a higher serial number are included
      */
     private Page pageAfter(long after) {
         Mirror mirror = store.mirror();
@@ -309,10 +310,10 @@ final class PeerExchange {
     }
 
     /**
-     * Handles a page of documents from a peer. Requests the next page, or installs the documents if this was the last
-     * one.
+     * Handles a page of documents from a peer. If more pages remain, requests the next page. Otherwise, installs the
+     * documents.
      *
-     * @return false if the transfer has failed, because the documents are unusable or older than the peer had reported
+     * @return false if the documents are unusable or older than expected
      */
     private boolean addPage(Transfer running, Page page) {
         String from = running.from;

@@ -1,11 +1,11 @@
 package io.scrimplb.app.fleet.postgresql;
 
 /**
- * Decides when to read configuration changes from the database. While PostgreSQL notifications work, reads happen on
- * demand; otherwise, the database is polled.
+ * Decides when to read configuration changes from the database. Reads are normally triggered by PostgreSQL
+ * notifications. If notifications stop working, the database is polled.
  *
- * <p>To find out whether they work, the load balancer regularly sends itself a test notification, called a
- * <em>probe</em>, from a second connection.
+ * <p>To detect such a failure, the load balancer regularly sends itself a test notification (a <em>probe</em>) over a
+ * second connection.
  *
  * <p>Uses no thread or clock; times are monotonic milliseconds. Not thread-safe.
  */
@@ -57,7 +57,7 @@ final class PollSchedule {
             pushFailed(now);
             return Step.LISTEN_AGAIN;
         }
-        // Send a due test notification before any read. Otherwise, a steady stream of changes could postpone the test
+        // Test notifications take priority over reads. Otherwise, a steady stream of changes could postpone the test
         // forever.
         if (now >= probeAt) {
             probeAt = NEVER;
@@ -85,10 +85,7 @@ final class PollSchedule {
         readAt = Math.min(readAt, now + RETRY_MILLIS);
     }
 
-    /**
-     * Called when a new database connection has started listening for notifications. Schedules an immediate test that
-     * they arrive.
-     */
+    /** Schedules an immediate test notification. Called when a new database connection has started listening. */
     void listening(long now) {
         probeAt = now;
     }

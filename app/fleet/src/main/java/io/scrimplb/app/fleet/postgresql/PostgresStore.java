@@ -43,8 +43,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Keeps the shared configuration in PostgreSQL and serves it from memory. Thread-safe.
  *
- * <p>Database access (see {@link DatabaseDocuments}) and writes to the on-disk copy never run on the store's own
- * thread. That thread can therefore keep serving listeners and peers if the database or the disk hangs.
+ * <p>Database queries and disk writes run on separate threads, so the store stays responsive if the database or the
+ * disk hangs.
  */
 public final class PostgresStore implements ConfigStore {
     public static final Descriptor CONFIG_WAY = new Descriptor(
@@ -136,10 +136,10 @@ public final class PostgresStore implements ConfigStore {
     /**
      * Loads the configuration, first from the on-disk copy and then from the database.
      *
-     * <p>If the database is unavailable, startup continues without it after 3 s. If there is no on-disk copy either,
-     * the wait is 30 s.
+     * <p>Waits up to 3 seconds for the database, or up to 30 seconds if there is no on-disk copy. Startup then
+     * continues even if the database is unavailable.
      *
-     * @throws StartException if the only available documents do not fit in memory
+     * @throws StartException if the configuration cannot be loaded because it does not fit in memory
      */
     @Override
     public void open(FeatureContext context) throws StartException {
@@ -171,8 +171,8 @@ public final class PostgresStore implements ConfigStore {
     @Override
     public void start() {
         startedAt = ChangeLogFollower.millis();
-        // Reset the pause detector, which would mistake a long wait for the database during startup for a suspension of
-        // the process.
+        // Startup may have waited a long time for the database. Reset the pause detector, or it would conclude that the
+        // process had been suspended.
         pauses.caughtUpTo(Long.MAX_VALUE);
         started = true;
         worker.every(Duration.ZERO, TICK, this::update);
@@ -224,9 +224,9 @@ public final class PostgresStore implements ConfigStore {
     }
 
     /**
-     * Returns whether this load balancer has the newest configuration that it can get. That is the case if the last
-     * database read succeeded. Without the database, it must have caught up with all peers that respond. If none does,
-     * the on-disk copy is enough.
+     * Returns whether the local configuration is up to date. It is up to date if the last database read succeeded.
+     * During a database outage, it counts as up to date unless a peer reports a newer configuration. Peers get a short
+     * time to report.
      */
     private boolean hasLatest() {
         if (documents.failure().isEmpty()) {
@@ -319,8 +319,8 @@ public final class PostgresStore implements ConfigStore {
         boolean done = late.isEmpty() || closed || ChangeLogFollower.millis() >= waiting.deadline();
         if (done) {
             Replication all = roster.replication(serials.keySet(), late);
-            // Never mark the result as provisional. The database orders all changes, so a committed change cannot
-            // conflict with a change made on an unreachable load balancer.
+            // The result is always final, even if some load balancers are unreachable. The database serializes all
+            // changes, so no conflict can surface later.
             waiting.result()
                     .complete(new SaveResult(
                             waiting.change().revision(), new Replication(all.on(), all.missing(), false)));

@@ -21,11 +21,11 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Implements the {@code scrimp store} operations that prune the change log and move documents.
+ * Implements the {@code scrimp store} operations for pruning the change log and for switching stores. After an
+ * exception, the caller must close the database connection.
  *
- * <p>A move copies documents with their history between the embedded store and the database, leaving the source
- * unchanged. Revision IDs are preserved, so a move can be repeated, and the files of other load balancers remain
- * compatible after moving back. Close the connection after an exception.
+ * <p>Switching stores copies the documents and their history from the embedded store to the database, or the reverse.
+ * The source is left unchanged. Revision IDs are preserved, so it is safe to repeat the copy or to switch back.
  */
 public final class StoreMaintenance {
     /** The number of documents and revisions copied, including deleted documents. */
@@ -133,10 +133,11 @@ public final class StoreMaintenance {
     }
 
     /**
-     * Copies the configuration documents from the database into the embedded store, merging them with what is there.
-     * Each keeps as much history as the embedded store allows.
+     * Merges the database's configuration documents into the embedded store. Each document keeps as much history as the
+     * embedded store allows.
      *
-     * @throws StoreException before anything is written, if a document is not valid or there are too many
+     * @throws StoreException if a document is invalid or there are too many documents. Nothing has been written in that
+     *     case
      */
     public static Moved toEmbedded(Connection connection, EmbeddedFiles files, ConfigurationRules rules)
             throws SQLException, IOException, StoreException {
@@ -151,8 +152,8 @@ public final class StoreMaintenance {
                     "the database has " + count + " documents, but the embedded store can hold only "
                             + EmbeddedFiles.MAX_DOCUMENTS + "; delete some first");
         }
-        // Also process documents that exist only as files. They may have been deleted from the database long ago, and
-        // their old files must not bring them back.
+        // Also visit the documents that exist only in the embedded store. The database may have an old deletion record
+        // for them. Without that record, they would come back to life.
         Set<DocumentKey> keys = new TreeSet<>(files.current().documents().keySet());
         all.entries().forEach(entry -> keys.add(entry.key()));
         int documents = 0;
@@ -169,11 +170,10 @@ public final class StoreMaintenance {
     }
 
     /**
-     * Merges a document's history from the database into the embedded store's files.
+     * Merges a document's history from the database into the embedded store.
      *
-     * <p>Revision IDs are recomputed, because the embedded store requires each ID to be a hash of its revision. Most
-     * stay the same. But if the database has formatted a revision's JSON differently, that revision and all later ones
-     * get new IDs.
+     * <p>The embedded store uses a revision's hash as its ID, so the IDs are recomputed. They usually stay the same.
+     * However, if the database has reformatted a revision's JSON, that revision and all later revisions get new IDs.
      */
     private static void merge(EmbeddedFiles files, DocumentKey key, List<Revision> newestFirst) throws IOException {
         List<Revision> history = new ArrayList<>(newestFirst);
@@ -181,8 +181,8 @@ public final class StoreMaintenance {
         Map<String, String> newIds = new HashMap<>();
         List<Revision> revisions = new ArrayList<>();
         List<String> replaced = new ArrayList<>();
-        // The embedded store may have revisions that are older than any left in the database. Mark them as superseded.
-        // If the revisions in between have been pruned, the old ones would otherwise look like conflicting edits.
+        // The database may have pruned the revisions that link its history to the embedded store's history. Explicitly
+        // mark the older revisions as replaced, or they would look like conflicting edits.
         Revision oldest = history.get(0);
         for (Revision before : files.revisions(key)) {
             if (before.number() < oldest.number() && !before.time().isAfter(oldest.time())) {
@@ -217,14 +217,13 @@ public final class StoreMaintenance {
     }
 
     /**
-     * Deletes the revisions that were replaced at least {@code keepDays} days ago. Concurrent reads and writes are
-     * safe.
+     * Deletes old revisions. Safe to run during other reads and writes.
      *
-     * <p>If a document's latest revision is invalid, all its revisions are kept, because an older one is still in
-     * effect. That check requires Scrimp's validation, so pruning cannot be done in SQL alone.
+     * <p>A document is skipped if its latest revision is invalid, because an older revision is then still in use.
+     * Validating revisions is not possible in plain SQL.
      *
-     * @param owner a connection whose role owns the tables. Close it after an exception
-     * @param keepDays 0 or more
+     * @param owner a connection logged in as the tables' owner. Close it after an exception
+     * @param keepDays how long to keep a revision after it was replaced; at least 0
      * @return the number of deleted revisions
      */
     public static long prune(Connection owner, ConfigurationRules rules, int keepDays) throws SQLException {
@@ -233,8 +232,8 @@ public final class StoreMaintenance {
                 .filter(entry -> entry.refusal().isPresent())
                 .map(entry -> entry.key().toString())
                 .toArray();
-        // Ignore changes that were written after the validation above. Such a change might be invalid, and the revision
-        // before it would then still be needed.
+        // Ignore revisions written since the validation above. If such a revision is invalid, its predecessor is still
+        // needed.
         try (PreparedStatement delete = ChangeLog.prepare(
                 owner,
                 "DELETE FROM scrimp.changes c USING (SELECT kind, name, max(number) AS number FROM scrimp.changes"

@@ -39,22 +39,22 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The applications that this load balancer announces to its parents, the load balancers above it in a tree. To a
- * parent, each version of an application looks like a single endpoint, however many backends run it.
+ * The applications that this load balancer announces to its parent load balancers. A parent sees one endpoint per
+ * application version, no matter how many backends run that version.
  *
- * @param problems explains which applications could not be fully announced or served
+ * @param problems explains why some applications could not be fully announced or served
  */
 public record BranchAnnouncement(List<Application> applications, List<Problem> problems) {
 
     /**
-     * Upper limit for the {@link Application#weight} field in an announcement. Capping it does not affect balancing,
-     * because parent load balancers read the real weight from the {@code Branch} field.
+     * The cap on the announced {@link Application#weight}. The cap does not affect balancing, because parents use the
+     * uncapped {@code Branch.weight} instead.
      */
     private static final int MAX_PLAIN_WEIGHT = 1_000;
 
     /**
-     * The weight announced for an application that has no endpoints, because the load balancer answers its requests
-     * itself. It equals the default weight of one endpoint.
+     * The weight announced for an application that the load balancer serves itself, without endpoints. The value equals
+     * the default weight of one endpoint.
      */
     private static final int RESPONDER_WEIGHT = 100;
 
@@ -73,12 +73,10 @@ public record BranchAnnouncement(List<Application> applications, List<Problem> p
         }
 
         /**
-         * Determines the state in which an endpoint is reported to the parent load balancers.
+         * Returns the endpoint state to report to the parent load balancers.
          *
-         * <p>An endpoint that is merely asleep or paused for a deploy counts as {@code FIT}.
-         *
-         * <p>So does an endpoint whose version gets no traffic here yet, because the parents decide for themselves
-         * which version to use.
+         * <p>A sleeping endpoint counts as {@code FIT}, as does an endpoint that is paused for a deployment. Standby
+         * versions are {@code FIT} too, because each parent decides for itself which version to use.
          */
         static Fitness of(UpstreamCondition.OfEndpoint endpoint) {
             Set<EndpointFact> facts = endpoint.facts().keySet();
@@ -93,9 +91,9 @@ public record BranchAnnouncement(List<Application> applications, List<Problem> p
     }
 
     /**
-     * Identifies an endpoint by the names that the proxy uses.
+     * Identifies an endpoint in the proxy's status reports.
      *
-     * @param address formatted by {@link io.scrimplb.proxy.endpoint.Endpoint#label}
+     * @param address the address in the format of {@link io.scrimplb.proxy.endpoint.Endpoint#label}
      */
     public record EndpointName(String application, String member, String address) {}
 
@@ -159,10 +157,11 @@ public record BranchAnnouncement(List<Application> applications, List<Problem> p
     }
 
     /**
-     * Returns placeholder applications that make the parent load balancers block the routes that are blocked here.
+     * Returns placeholder applications that tell the parent load balancers which routes to block.
      *
-     * <p>For example, when a password-protected application disappears, its paths must not fall through to another
-     * application. A parent must be told this explicitly, because it does not know this load balancer's filters.
+     * <p>For example, when a password-protected application disappears, its requests must not fall through to another
+     * application. The parents cannot work this out themselves, because they do not know which applications are
+     * protected.
      */
     static List<Application> closed(Member self, List<ClosedPath> entries) {
         List<Application> closed = new ArrayList<>();
@@ -186,9 +185,8 @@ public record BranchAnnouncement(List<Application> applications, List<Problem> p
     }
 
     /**
-     * Groups the applications that forward to the same backend address or directory, and returns a map from application
-     * name to group name. A parent load balancer cannot detect such sharing itself, because it reaches each application
-     * through a separate port of this load balancer.
+     * Groups applications that share a backend address or directory, and returns each application's group name. Parent
+     * load balancers need to be told about these groups, because they cannot see our backends.
      */
     private static Map<String, String> sharedPrograms(List<ExportedUpstream> served) {
         Map<String, String> firstUsers = new HashMap<>();
@@ -215,11 +213,10 @@ public record BranchAnnouncement(List<Application> applications, List<Problem> p
     }
 
     /**
-     * Describes how an application rewrites paths and which backend it shares with other applications. Parent load
-     * balancers need this to apply access rules to the path that the backend finally receives. Returns null if the
-     * application neither rewrites paths nor shares a backend.
+     * Tells parent load balancers how an application rewrites paths, and whether it shares a backend with other
+     * applications. Parents need these facts to enforce access rules. Returns null if there is nothing to tell.
      *
-     * @param group see {@link #sharedPrograms}; null if no other application uses the same backend
+     * @param group the application's group from {@link #sharedPrograms}, or null if its backend is not shared
      */
     private static ApplicationOptions.@Nullable Content content(ExportedUpstream application, @Nullable String group) {
         ApplicationOptions.Rewrites rewrites = ChildRewrites.describe(application.upstream(), WireLimits.PATH_CHARS)
@@ -249,8 +246,8 @@ public record BranchAnnouncement(List<Application> applications, List<Problem> p
     }
 
     /**
-     * Returns the longest chain of load balancers between the application's backends and this load balancer, which is
-     * listed last. The chain is announced to the parents as {@link Branch#path}. Ties are broken deterministically.
+     * Computes the application's {@link Branch#path}: the longest chain of load balancers that its requests pass
+     * through. The list runs from the bottom of the tree up to this load balancer. Ties are broken deterministically.
      */
     private static List<String> path(ExportedUpstream application, Member self) {
         List<String> path = new ArrayList<>(application.versions().stream()
@@ -264,9 +261,9 @@ public record BranchAnnouncement(List<Application> applications, List<Problem> p
     }
 
     /**
-     * Sums up the number and weight of a version's endpoints, which parent load balancers see as a single endpoint.
-     * Only the healthiest count: with two healthy endpoints and a failed one, the result is two. Returns empty if all
-     * are draining or disabled.
+     * Summarizes a version's endpoints for the parent load balancers. Only the endpoints in the best state contribute
+     * to the count and weight. For example, failed endpoints are ignored if any endpoint is healthy. Returns empty if
+     * all endpoints are draining or disabled.
      */
     private static Optional<Branch> branch(
             ExportedUpstream application,
@@ -364,9 +361,8 @@ public record BranchAnnouncement(List<Application> applications, List<Problem> p
             ApplicationOptions.@Nullable Content content) {
         UpstreamSpec upstream = application.upstream();
         return new ApplicationOptions(
-                // Tell the parent not to verify the TLS certificate. The parent connects to this load balancer, which
-                // does not have the application's certificate. That certificate is verified on the next hop, from here
-                // to the application.
+                // Tell the parent to skip certificate verification, because it will see our certificate rather than the
+                // application's. We verify the application's certificate ourselves.
                 application.protocol() == ApplicationProtocol.HTTPS
                         ? new ApplicationOptions.BackendTls(null, null, true)
                         : null,

@@ -24,9 +24,8 @@ import java.util.stream.Stream;
 /**
  * Tracks the addresses from which parent load balancers may connect. Not thread-safe.
  *
- * <p>When a parent leaves the cluster, its address is kept for a while, because it may still be serving its last
- * clients. While no parent is visible, all addresses are kept. The parents may merely have lost contact with the
- * cluster, and would then keep sending requests here.
+ * <p>A departed parent may still be finishing requests, so its address stays allowed for a while. If all parents
+ * vanish, we may merely be disconnected, so all addresses are kept.
  */
 public final class ParentAddresses {
 
@@ -74,11 +73,11 @@ public final class ParentAddresses {
     }
 
     /**
-     * Returns the networks from which parent load balancers may connect directly. Anyone in these networks is trusted
-     * to state the real client's address.
+     * Returns the networks from which parent load balancers may connect directly. Client addresses reported from these
+     * networks are trusted.
      *
-     * <p>If the tunnel mode is {@code auto}, parents that have a public address or run on this machine are left out,
-     * and must use the tunnel.
+     * <p>In "auto" tunnel mode, a parent is included only if it is on another machine and has a private address. Other
+     * parents must use the tunnel.
      *
      * @param named the value of {@code parents.source-addresses}
      */

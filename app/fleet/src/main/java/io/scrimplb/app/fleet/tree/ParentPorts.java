@@ -34,13 +34,15 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Allocates the ports through which parents reach the applications, with one port per application version. A port is
- * not reused for another application right away, because a parent may not have learned of the change yet. Not
- * thread-safe.
+ * Allocates one port per application version, for parent load balancers to connect to. A freed port stays reserved for
+ * a while, because a parent may still be sending requests to it. Not thread-safe.
  */
 public final class ParentPorts {
 
-    /** Maximum number of ports in use, which is the number of applications that fit in one announcement. */
+    /**
+     * Maximum number of ports in use. Each port is announced as one application, so the limit on applications per
+     * announcement applies.
+     */
     static final int MAX_PORTS = WireLimits.APPLICATIONS;
 
     /**
@@ -56,8 +58,8 @@ public final class ParentPorts {
     static final Duration LINGER = Duration.ofSeconds(10);
 
     /**
-     * After an application version has gone, its port is not given to another one for this long. A parent load balancer
-     * with outdated information would otherwise reach the wrong application.
+     * How long an unused port stays reserved. If the port were reassigned sooner, a parent load balancer with outdated
+     * routes could reach the wrong application.
      */
     static final Duration KEEP = Duration.ofMinutes(10);
 
@@ -75,12 +77,12 @@ public final class ParentPorts {
         private final int port;
 
         /**
-         * The application to which this port leads, or last led. Null if the port was restored from disk and the
-         * application has not appeared since the restart.
+         * The application most recently served on this port. After a restart, this is null until the application
+         * reappears.
          */
         private @Nullable ExportedUpstream served;
 
-        /** When this port's application version stopped being served, or null if it still is. */
+        /** When this port's application version stopped being served, or null if it is still being served. */
         private @Nullable Instant goneSince;
 
         Slot(int port) {
@@ -178,9 +180,8 @@ public final class ParentPorts {
         }
         listeners.add(new HttpListenerSpec(
                 name, at, protocol == ApplicationProtocol.HTTPS, OptionalInt.empty(), Optional.of(version)));
-        // A tenant is a backend with restricted permissions. For its applications, accept only requests for their own
-        // hosts. A parent load balancer pools all applications with the same name, so a tenant could otherwise get
-        // someone else's requests by copying the name.
+        // Parent load balancers merge applications by name, so a tenant could steal requests by copying another
+        // application's name. To prevent that, route only the tenant's own hosts.
         Set<String> hosts = application.tenant() == null
                 ? Set.of(Claims.ANY_DOMAIN)
                 : application.routes().keySet();
@@ -192,8 +193,8 @@ public final class ParentPorts {
         served.forEach(application -> application.versions().stream()
                 .limit(Branch.MAX_VERSIONS)
                 .forEach(version -> wanted.put(new Key(application.name(), version.text()), application)));
-        // If an ordinary listener wants one of our ports, give it up only if it is no longer open for parent load
-        // balancers. Otherwise, a backend could steal the parents' requests by choosing that port as its listen-port.
+        // A client listener may take over a reserved port, but not while the port is open to parent load balancers.
+        // Otherwise a backend could steal the parents' requests by setting listen-port.
         slots.values().removeIf(slot -> !slot.isOpen(now) && ofClients.contains(slot.port));
         retire(wanted.keySet(), now);
         Set<Integer> taken = new HashSet<>(ofClients);
@@ -251,9 +252,9 @@ public final class ParentPorts {
     }
 
     /**
-     * Releases the ports that the proxy could not bind.
+     * Releases the ports that the proxy could not bind. The next call to {@link #extend} chooses replacements.
      *
-     * @return whether any port was released, in which case the next {@link #extend} chooses a replacement
+     * @return whether any port was released
      */
     public boolean giveUpBusy(List<SpecProblem> problems, Instant now) {
         Set<String> unbound = problems.stream()

@@ -23,8 +23,8 @@ final class ParentProblems {
     private static final Logger log = LoggerFactory.getLogger(ParentProblems.class);
 
     /**
-     * Maximum number of problems reported about applications that could not be announced to the parents. Without a
-     * limit, a backend could flood the status with them.
+     * Maximum number of problems of the kind "application could not be announced to the parents". The limit keeps a
+     * backend from flooding the status output.
      */
     private static final int MAX_LEFT_OUT = 20;
 
@@ -43,7 +43,10 @@ final class ParentProblems {
         missing = found ? Optional.empty() : missing.or(() -> Optional.of(noParent()));
     }
 
-    /** Records what {@code parent} has rejected in this load balancer's announcement, replacing its previous report. */
+    /**
+     * Records which parts of our announcement a parent load balancer has rejected. Replaces that parent's previous
+     * report.
+     */
     void reported(Member parent, List<String> lines) {
         refusals.reported(parent, lines);
     }

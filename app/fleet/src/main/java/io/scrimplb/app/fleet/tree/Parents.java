@@ -56,11 +56,10 @@ import org.jspecify.annotations.Nullable;
 public final class Parents implements Feature {
 
     /**
-     * How often to check for changes to announce to the parent load balancers. A random delay of up to the same length
-     * is added.
+     * Interval between checks of whether the announcement needs updating. Random jitter can double the interval.
      *
-     * <p>The randomness matters if two load balancers are each other's parents. In lockstep, both could accept the
-     * other's applications, detect the loop, reject them, and start over forever.
+     * <p>The jitter breaks the tie when two load balancers are each other's parents. Without it, they could accept and
+     * reject each other's applications in lockstep forever.
      */
     private static final int POLL_MILLIS = 100;
 
@@ -122,8 +121,8 @@ public final class Parents implements Feature {
     private volatile @Nullable CredentialRenewal renewal;
 
     /**
-     * The address at which the parents reach this load balancer. If null, they use the address that it has as a member
-     * of their cluster.
+     * The address that parent load balancers should connect to. If null, they use the address with which this load
+     * balancer joined their cluster.
      */
     private @Nullable String address;
 
@@ -143,10 +142,10 @@ public final class Parents implements Feature {
             Member self, Served served, Map<BranchAnnouncement.EndpointName, BranchAnnouncement.Fitness> unfit) {}
 
     /**
-     * @param registry used only in calls from the control thread
-     * @param state the directory that stores the credential for the parents' cluster
-     * @param own the membership in this load balancer's own cluster
-     * @param listenAddress the bind address of the client listeners
+     * @param registry accessed only on the control thread
+     * @param state the directory that stores the credential for joining the parent cluster
+     * @param own supplies this load balancer's membership in its local cluster
+     * @param listenAddress the address on which this load balancer listens for clients
      */
     public Parents(
             ParentsConfig config,
@@ -214,10 +213,7 @@ public final class Parents implements Feature {
                 pause(), Parents::pause, () -> announceChanges(own.get().view().self(), joined));
     }
 
-    /**
-     * Tells the tunnels who the current members of the parents' cluster are. The lock stops concurrent calls from
-     * overwriting a newer member list with an older one.
-     */
+    /** Passes the parent cluster's current member list to the tunnels. The lock keeps concurrent updates in order. */
     private void connectTunnels() {
         synchronized (admission) {
             tunnels.ifPresent(
@@ -248,11 +244,10 @@ public final class Parents implements Feature {
     }
 
     /**
-     * Refreshes what is announced to the parent load balancers after the backends have changed. Must be called on the
-     * control thread.
+     * Updates the announcement to the parent load balancers. Must be called on the control thread when the backends
+     * change.
      *
-     * <p>{@code apply} does this too, but it runs only when the proxy's configuration changes. The parents must also
-     * hear of other changes, such as a new load balancer further down the tree.
+     * <p>This covers changes that do not trigger {@code apply}, such as a new load balancer further down the tree.
      */
     public void follow() {
         Served before = served;
@@ -341,8 +336,8 @@ public final class Parents implements Feature {
     }
 
     /**
-     * Tells the parents that this load balancer is stopping. Then waits until they send their requests elsewhere, and
-     * leaves their cluster.
+     * Leaves the parent cluster gracefully. Announces the shutdown first, and waits for the parents to stop sending
+     * requests.
      */
     @Override
     public void leave() {

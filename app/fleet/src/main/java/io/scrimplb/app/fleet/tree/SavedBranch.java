@@ -10,10 +10,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * What a load balancer in a tree saves to disk, so that it can accept requests from its parent load balancers
- * immediately after a restart.
+ * The saved state of a child load balancer. It lets the child accept requests from its parents immediately after a
+ * restart.
  *
- * @param parents the addresses from which the parents connect
+ * @param parents the source addresses of the parent load balancers
  * @param ports the port allocated to each application version
  */
 public record SavedBranch(Set<InetAddress> parents, Map<ParentPorts.Key, Integer> ports) {

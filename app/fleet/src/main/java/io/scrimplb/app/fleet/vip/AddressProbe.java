@@ -15,17 +15,16 @@ import org.slf4j.LoggerFactory;
 /** Probes the local network to detect whether another host is using the virtual IP. Not thread-safe. */
 final class AddressProbe {
     /**
-     * How long to wait for a reply. A host on the same segment replies within a millisecond, and this wait delays every
-     * takeover.
+     * How long to wait for a reply. The wait is short because it delays every takeover. Hosts on the same network
+     * segment reply within a millisecond.
      */
     private static final Duration WAIT = Duration.ofMillis(150);
 
     private static final Duration LONGEST = Duration.ofSeconds(10);
 
     /**
-     * An address conflict is reported once another host has answered more than this many probes for the virtual IP. A
-     * few answers are normal during a failover, because the kernel of a killed load balancer keeps the address for a
-     * moment.
+     * The number of probe replies to tolerate before reporting an address conflict. A few replies are normal during a
+     * failover, because a host keeps the virtual IP for a moment after its load balancer is killed.
      */
     private static final int LASTING_ANSWERS = 12;
 

@@ -30,8 +30,8 @@ final class FloatingIpHook {
 
     /**
      * @param thread runs the hook program; must execute one task at a time
-     * @param taken called on that executor after each attempt to take the address. It receives the error, or empty on
-     *     success
+     * @param taken receives the result of each attempt to take the floating IP: the error, or empty on success. Called
+     *     on {@code thread}
      */
     FloatingIpHook(
             Path program,
@@ -51,8 +51,8 @@ final class FloatingIpHook {
     }
 
     /**
-     * Schedules a run of the operator's hook program, which takes or releases the address. Does not block. If a run is
-     * already waiting to start, this one replaces it, so runs cannot pile up behind a slow hook.
+     * Queues a call to the operator's hook program, to take or release the floating IP. Does not block. At most one
+     * call is queued; a newer call replaces it.
      */
     synchronized void call(boolean take) {
         wanted = take;
@@ -62,7 +62,7 @@ final class FloatingIpHook {
         }
     }
 
-    /** Returns whether the hook program is moving the floating IP to this host, or is queued to do so. */
+    /** Returns whether a {@code take} command is running or queued. That command moves the floating IP to this host. */
     synchronized boolean isTaking() {
         return runsTake || (due && wanted);
     }

@@ -30,8 +30,8 @@ import org.jspecify.annotations.Nullable;
 final class KernelAddresses {
     private static final long LIFETIME_SECONDS = 2;
     /**
-     * Scrimp never adds an address with a longer lifetime than this. If the host already has the virtual IP with a
-     * longer one, it belongs to the host's own network configuration.
+     * Scrimp's virtual IP addresses never have a longer lifetime than this. Any longer-lived address was configured by
+     * someone else.
      */
     private static final long MAX_OWN_SECONDS = 30;
 
@@ -43,13 +43,12 @@ final class KernelAddresses {
     private final boolean loopbackHasIpv6 =
             IpLiteral.parse("::1").filter(HostAddresses::has).isPresent();
     /**
-     * The virtual IPv6 addresses that need no route of their own, because the interface already has a regular address
-     * in the same network.
+     * The virtual IPv6 addresses whose network already has a route, thanks to a regular address on the same interface.
      */
     private final Set<Address> routed = new HashSet<>();
     /**
-     * A long-running {@code ip -batch} process that extends the addresses' lifetime. That happens twice a second, so
-     * starting a new process each time would be expensive.
+     * A long-running {@code ip -batch} process that renews the addresses. Renewals happen twice a second, too often to
+     * start a new process each time.
      */
     private @Nullable Program renewals;
 
@@ -59,8 +58,8 @@ final class KernelAddresses {
     }
 
     /**
-     * Verifies that this host can take the addresses, so that problems are found before a failover. The exception
-     * message explains the fix.
+     * Checks in advance that this host could take over the virtual IP addresses. If not, throws an exception that
+     * explains the fix.
      */
     void check() throws IOException {
         for (Address address : addresses) {
@@ -96,9 +95,8 @@ final class KernelAddresses {
     }
 
     /**
-     * Configures the kernel to announce an IPv6 address to the network as soon as it is added. This includes turning
-     * off duplicate address detection, which takes up to 2 s and would fail while another load balancer still has the
-     * virtual IP.
+     * Configures the kernel to announce new IPv6 addresses immediately. Also turns off duplicate address detection.
+     * That check takes up to 2 s, and would fail while another load balancer still has the virtual IP.
      */
     private void enableAdvertisements() throws IOException {
         set(device, "ndisc_notify", "1");
@@ -108,7 +106,7 @@ final class KernelAddresses {
 
     private static void set(String scope, String key, String value) throws IOException {
         Path setting = Path.of("/proc/sys/net/ipv6/conf", scope, key);
-        // Use a buffered reader, because these /proc files return EOF after the first read.
+        // These /proc files must be read with a single system call, so use a buffered reader.
         try (BufferedReader present = Files.newBufferedReader(setting)) {
             if (!value.equals(present.readLine())) {
                 Files.writeString(setting, value);
@@ -153,11 +151,8 @@ final class KernelAddresses {
     }
 
     /**
-     * Finds the virtual IPv6 addresses for which the interface already has a regular address in the same network, and
-     * thus a route.
-     *
-     * <p>Virtual IPs are added with the kernel's "deprecated" flag, so the {@code -deprecated} filter leaves only
-     * regular addresses.
+     * Finds the virtual IPv6 addresses that already have a route, because a regular address is in the same network. The
+     * {@code -deprecated} option hides our own virtual addresses, which always have the kernel's "deprecated" flag.
      */
     private void findRoutes() throws IOException {
         routed.clear();
@@ -241,8 +236,8 @@ final class KernelAddresses {
     }
 
     /**
-     * Ends the background {@code ip} process that keeps the virtual IPs from expiring. Waits for it to exit, because it
-     * could otherwise add back an address that the caller is about to remove.
+     * Stops the background {@code ip} process that renews the virtual IPs, and waits for it to exit. Without the wait,
+     * a late renewal could restore an address that the caller has just removed.
      */
     private void stopRenewing() {
         Program ip = renewals;
@@ -252,7 +247,7 @@ final class KernelAddresses {
                 ip.finish(LONGEST);
             }
         } catch (IOException e) {
-            // Ignore the failure. The caller runs "ip" again next, and a lasting error will recur there.
+            // Ignore the failure. If the problem persists, the next "ip" command will fail too.
         }
     }
 
@@ -261,9 +256,8 @@ final class KernelAddresses {
     }
 
     private String replace(Address address, long seconds, boolean advertised) {
-        // For IPv6, "nodad" makes the address usable immediately, and "preferred_lft 0" keeps it from being the source
-        // of outgoing connections. If the host already has a route to the network, "noprefixroute" prevents that route
-        // from expiring together with the virtual IP.
+        // For IPv6, "nodad" makes the address usable immediately, and "preferred_lft 0" prevents its use as a source
+        // address. Without "noprefixroute", the network's existing route would expire when the address does.
         return "address replace " + address + " dev " + device + " valid_lft " + seconds
                 + (isIpv6(address) ? " preferred_lft 0" + (advertised ? "" : " nodad") : " preferred_lft " + seconds)
                 + (routed.contains(address) ? " noprefixroute" : "");

@@ -16,73 +16,66 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /**
- * Decides whether this load balancer should have the virtual IP. Performs no I/O and reads no clock; times are {@link
+ * Decides whether this load balancer should hold the virtual IP. Performs no I/O and reads no clock; times are {@link
  * System#nanoTime} values. Not thread-safe.
  *
- * <p>Members regularly send each other their state in advertisements. The member that has the address is the
- * <em>holder</em>, and a member that can serve traffic is <em>fit</em>. The rules extend VRRP without preemption (RFC
- * 9568):
+ * <p>Members regularly send each other status messages (advertisements). The <em>holder</em> is the member that has the
+ * address. A member is <em>fit</em> if it can serve traffic. The rules are based on non-preemptive VRRP (RFC 9568):
  *
  * <ul>
- * <li>If no fit holder is advertising, the fit member with the highest priority takes the address.
- * <li>A holder that has stopped advertising may still be serving clients. Its address is taken over only if it also
- * fails to answer probes on the client network.
- * <li>If there are two holders, the one that clients have been using keeps the address.
- * <li>An unfit holder keeps the address while it knows of no fit member. In case an unreachable member is fit, the
- * holder periodically releases the address (an <em>offer</em>), and takes it back if nobody else does.
- * <li>As a last resort, an unfit member takes an address that stays free after its holder has disappeared. It can at
- * least serve static applications and error pages.
+ * <li>If there is no fit holder, the fit member with the highest priority takes the address.
+ * <li>A silent holder may still be serving clients, so the address is probed before a takeover.
+ * <li>If there are two holders, the one that clients have been using wins.
+ * <li>An unfit holder keeps the address until a fit member appears. It also releases the address briefly now and then
+ * (an <em>offer</em>), in case a fit member is out of contact.
+ * <li>As a last resort, an unfit member takes an abandoned address. It can at least serve static applications and error
+ * pages.
  * </ul>
  */
 final class VipElection {
     static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
     /**
-     * Another load balancer is considered unreachable after six of its status messages in a row are missed. That takes
-     * 1.5 s, which leaves half of the promised 3 s failover time for moving the virtual IP.
+     * How long a peer may be silent before it counts as unreachable (1.5 s). This leaves half of the 3 s failover
+     * target for moving the virtual IP.
      */
     static final long SILENCE_NANOS = 6 * TICK_NANOS;
 
-    /**
-     * When the process that has the virtual IP is being replaced, the other load balancers wait this long for the new
-     * process before they take the address.
-     */
+    /** How long peers refrain from taking the virtual IP while its holder is being replaced by a new process. */
     static final long REPLACEMENT_NANOS = TimeUnit.SECONDS.toNanos(20);
 
     /** Time limit for the operator's hook program, which moves a floating IP at the hosting provider. */
     static final long LONGEST_HOOK_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     /**
-     * If this load balancer has the virtual IP but cannot serve traffic, it briefly releases the address at this
-     * interval. A healthy peer that has lost contact with it can then find the address free, and take over.
+     * How often an unhealthy load balancer briefly releases the virtual IP. This gives a healthy peer a chance to take
+     * over, even if cluster messages are not getting through.
      */
     private static final long OFFER_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(20);
 
     /**
-     * The virtual IP is considered free after this many network probes in a row get no answer. Several are needed
-     * because a probe may be lost. To keep failover fast, one is enough just after the load balancer that had the
-     * address has gone silent.
+     * Number of consecutive probes that must go unanswered before the virtual IP counts as free. Several are needed
+     * because packets can be lost. For fast failover, one probe is enough just after the address's holder goes silent.
      */
     private static final int SILENT_PROBES = 3;
 
     /**
-     * A load balancer that cannot serve traffic still takes the virtual IP as a last resort, once this many network
-     * probes have found the address unused. The number is high, so that any healthy load balancer gets there first.
+     * Number of unanswered probes that an unhealthy load balancer waits for before taking the virtual IP. The long wait
+     * gives healthy load balancers priority.
      */
     private static final int LAST_RESORT_PROBES = 12;
 
     /**
-     * After losing contact with a peer, the load balancer that has the virtual IP announces it to the network again
-     * after these delays, in seconds. The peer may have taken the address too and then failed, and the announcements
-     * bring the client traffic back.
+     * When to re-announce the virtual IP, in seconds after losing contact with a peer. This brings the traffic back if
+     * the peer took the address just before failing.
      */
     private static final List<Integer> REMINDERS = List.of(5, 15, 30);
 
     private static final long REPEAT_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     /**
-     * How long a member keeps repeating its announcement of the virtual IP, in case a network outage has swallowed it.
-     * Longer outages need no repeats, because the neighbors' address caches expire by then.
+     * How long to keep repeating an announcement of the virtual IP, in case packets are being lost. After this time,
+     * the neighbors' address caches have expired anyway.
      */
     private static final long REPEAT_PERIOD_NANOS = TimeUnit.SECONDS.toNanos(30);
 
@@ -90,10 +83,10 @@ final class VipElection {
         NONE,
         TAKE,
         /**
-         * Take the virtual IP back without announcing it to the network.
+         * Resume using the virtual IP, without announcing it.
          *
-         * <p>This load balancer is unhealthy, and had released the address so that a peer could take over. None seems
-         * to have done so. But if one did unnoticed, an announcement would pull the clients away from it.
+         * <p>An unhealthy load balancer takes this step if it released the address and saw nobody take over. It stays
+         * silent in case a peer did take over unnoticed.
          */
         RESUME,
         /**
@@ -126,8 +119,8 @@ final class VipElection {
     private Use use = Use.NONE;
     private long countedBytes;
     /**
-     * Whether this load balancer already had the virtual IP when it last lost contact with a peer, as opposed to taking
-     * it afterwards.
+     * Whether this load balancer already had the virtual IP when it last lost contact with a peer, and has kept the
+     * address since.
      */
     private boolean incumbent;
 
@@ -145,9 +138,8 @@ final class VipElection {
     private long holderHeard;
     private boolean contested;
     /**
-     * Set if a peer disappears while its hook program is moving the virtual IP. The program may keep running and pull
-     * the address away from this host. This is the time at which its time limit ends, and the address should be
-     * announced again.
+     * The time at which an unreachable peer's hook program must have ended, or empty if there is no such peer. The hook
+     * may move the virtual IP away, so we announce the address again at that time.
      */
     private OptionalLong strayHookEnds = OptionalLong.empty();
 
@@ -170,8 +162,8 @@ final class VipElection {
     }
 
     /**
-     * Starts the initial waiting period, in which this member listens for another member that already has the virtual
-     * IP. Must be called before the first tick.
+     * Starts the election by waiting to hear whether a peer already has the virtual IP. Must be called before the first
+     * tick.
      */
     void start(long now) {
         listenUntil = now + SILENCE_NANOS;
@@ -179,10 +171,7 @@ final class VipElection {
         tickedNanos = now;
     }
 
-    /**
-     * Makes this load balancer the holder of the virtual IP without an election. Used when this process replaces one on
-     * the same host that had the address.
-     */
+    /** Takes over the virtual IP during a process handover, without an election. */
     void inherit(Use inherited, long now) {
         tickedNanos = now;
         holds = true;
@@ -190,10 +179,7 @@ final class VipElection {
         nextOffer = now;
     }
 
-    /**
-     * Postpones any takeover of the virtual IP for a moment, so that a member that already has the address has time to
-     * say so.
-     */
+    /** Briefly postpones any takeover, to give the current holder of the virtual IP time to report. */
     void listen(long now) {
         if (listenUntil - now < SILENCE_NANOS / 2) {
             listenUntil = now + SILENCE_NANOS / 2;
@@ -215,15 +201,15 @@ final class VipElection {
             offered = false;
             orphaned = false;
         }
-        // Announce the virtual IP again if the sender has just become reachable. While unreachable, it may have taken
-        // and released the address, leaving the network pointing at its host.
+        // A peer may have briefly held the virtual IP while we could not hear it, and the network may still be sending
+        // traffic to that peer. So announce the address again whenever a peer reappears.
         contested |= before == null
                 || (before.advertisement().holds() && before.advertisement().fit() && !advertisement.holds());
-        // Also announce the virtual IP again if the sender has taken or announced it since its previous message. The
-        // network may still be sending the traffic there, even if the sender has released the address again.
+        // A changed count means that the sender has recently claimed the virtual IP. The network may still be directing
+        // traffic to the sender, so announce the address again.
         contested |= before != null && before.advertisement().claims() != advertisement.claims();
-        // Announce the virtual IP again when the sender's hook program has finished, because the hosting provider gives
-        // the address to the member whose hook finishes last.
+        // The sender's hook program has just finished, and may have moved the virtual IP away from us. If we hold the
+        // address, we must claim it again.
         contested |= before != null && before.advertisement().taking() && !advertisement.taking();
     }
 
@@ -264,8 +250,8 @@ final class VipElection {
         fit = canServe;
         measureUse(pause);
         if (pause > SILENCE_NANOS / 2) {
-            // This process was paused, which may be why it has not heard from the other load balancers. Give them time
-            // to report before taking the virtual IP.
+            // This process was paused and may have missed messages from its peers. Listen for a while before trying to
+            // take the virtual IP.
             listen(now);
             if (holds && pause > SILENCE_NANOS && hasSuccessor()) {
                 holds = false;
@@ -290,9 +276,8 @@ final class VipElection {
     }
 
     /**
-     * Returns whether it is time to repeat the announcement of the virtual IP. It is repeated only if all other members
-     * are reachable and none of them has the address. An unreachable member may be serving the clients, and an
-     * announcement would take its traffic away.
+     * Returns whether it is time to announce the virtual IP again. Returns false while a peer holds the address or is
+     * unreachable. Such a peer may be serving the clients, and an announcement would steal its traffic.
      */
     private boolean isRepeatDue(long now) {
         boolean undisputed = holds && fit && !others.isEmpty() && missing.isEmpty() && !hearsHolder();
@@ -317,9 +302,8 @@ final class VipElection {
     }
 
     private boolean isReminderDue(long now) {
-        // After losing contact with a peer, announce the virtual IP again only if it seems to belong here: either we
-        // had it before, or clients are reaching us. Otherwise we may be the ones who are cut off, and would disturb a
-        // working peer.
+        // We may be the one that is cut off, in which case announcing the virtual IP would disturb a working peer. So
+        // announce only if we held the address before the outage, or clients still reach us.
         return reminders.removeIf(due -> now - due >= 0) && fit && !missing.isEmpty() && (incumbent || use.bytes() > 0);
     }
 
@@ -339,19 +323,18 @@ final class VipElection {
     }
 
     private Step claim(String self, boolean draining, long now) {
-        // If the load balancer that had the virtual IP has disappeared, even an unhealthy one may take the address.
-        // Allow this only for a short time (see REMINDERS). If the old holder is in fact alive, it announces the
-        // address during that time, which undoes the mistake.
+        // As a last resort, an unhealthy load balancer may take an abandoned virtual IP. Allow this only during the
+        // REMINDERS period. If the previous holder is in fact alive, its remaining announcements will win the traffic
+        // back.
         boolean lastResort = orphaned && !fit && !draining && probes && !reminders.isEmpty();
-        // Check whether this load balancer is first in line for the virtual IP. Normally it must listen for its peers
-        // for a while first. It need not wait if it gave up the address while unhealthy and has now recovered.
+        // Check whether we are first in line for the virtual IP. We must normally wait to hear from peers first. Skip
+        // that wait if we released the address while unhealthy and have now recovered.
         boolean first = (fit || offered || lastResort)
                 && (now - listenUntil >= 0 || (fit && offered))
                 && others.values().stream().noneMatch(each -> goesFirst(each, self));
         int needed = lastResort ? LAST_RESORT_PROBES : now - holderHeard < 2 * SILENCE_NANOS ? 1 : SILENT_PROBES;
-        // Before taking the virtual IP, probe the network to check that it is unused. Skip this if we are taking over
-        // from an unhealthy peer that still has the address. That peer would answer every probe, and so block the
-        // takeover forever.
+        // Check that the virtual IP is unused before taking it. Do not probe when taking over from an unhealthy peer
+        // that still holds the address. That peer would answer every probe and block the takeover forever.
         probing = first && probes && !hearsHolder() && silentProbes < needed;
         silentProbes = probing ? silentProbes : 0;
         if (!first || probing) {

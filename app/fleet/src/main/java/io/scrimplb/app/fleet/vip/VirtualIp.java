@@ -35,9 +35,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Shares virtual IP addresses with the other load balancers that are configured with the same addresses. Thread-safe:
- * one thread owns the election and the network interface. The hook and {@code arping} run on separate threads, because
- * they are slow.
+ * Manages virtual IP addresses that fail over between load balancers. Thread-safe.
+ *
+ * <p>A single thread runs the election and configures the network interface. The hook program and {@code arping} are
+ * slow, so they run on separate threads.
  */
 public final class VirtualIp implements Feature {
     public static final Descriptor VIRTUAL_IP_HELD = new Descriptor(
@@ -47,23 +48,20 @@ public final class VirtualIp implements Feature {
     private static final Logger log = LoggerFactory.getLogger(VirtualIp.class);
 
     /**
-     * Status messages normally go only to the load balancers known to share the virtual IP. Every fourth goes to all
-     * load balancers, so that those sharing the address can discover each other.
+     * Number of ticks between status broadcasts. The status normally goes only to peers with the same virtual IP. An
+     * occasional broadcast to all load balancers discovers new peers.
      */
     private static final int TICKS_PER_BROADCAST = 4;
 
     private static final int TICKS_PER_RENEWAL = 2;
     /**
-     * When to announce the virtual IP to the network, in ticks after taking it.
+     * When to announce the virtual IP to the network, in ticks since this host took the address.
      *
-     * <p>Keep this period short. A host that is cut off from the network takes the address by mistake. If it were still
-     * announcing when it reconnects, it would draw clients away from the rightful holder.
+     * <p>Announcements stop early on purpose. A disconnected host hears no peers, so it takes the address by mistake.
+     * If it were still announcing after it reconnected, it would draw clients away from the correct host.
      */
     private static final Set<Long> ANNOUNCEMENTS = Set.of(0L, 4L);
-    /**
-     * After failing to take the virtual IP, this load balancer waits this long before trying again. That gives another
-     * one the chance to take it.
-     */
+    /** Retry delay after failing to take the virtual IP. The delay lets another load balancer take the address. */
     static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(5);
     /**
      * How long a starting load balancer searches for its cluster before it may take the virtual IP on its own. The wait
@@ -99,8 +97,8 @@ public final class VirtualIp implements Feature {
     private long ticks;
     private long ticksSinceTakeover = Integer.MAX_VALUE;
     /**
-     * Whether this process has taken over the virtual IP from the process that it replaces, but is not ready yet. It
-     * counts as healthy in the meantime, because the old process is still serving the clients.
+     * True during startup if the virtual IP was inherited from the previous process. The host counts as healthy
+     * meanwhile, because the previous process is still serving clients.
      */
     private boolean inheriting;
 
@@ -110,10 +108,10 @@ public final class VirtualIp implements Feature {
     private volatile boolean backingOff;
 
     /**
-     * @param ready whether this load balancer can serve traffic on the address
-     * @param added called after the address is added to the interface and before it is announced
-     * @param traffic the client traffic counters, used to resolve a conflict between two holders
-     * @param state the directory for the file that hands the address over to a successor process
+     * @param ready whether this load balancer can serve traffic
+     * @param added called between adding the virtual IP to the interface and announcing it
+     * @param traffic the client traffic counters, which help pick a winner when two hosts hold the virtual IP
+     * @param state the directory in which to save state for the next process
      */
     public VirtualIp(
             VirtualIpConfig config,
@@ -136,8 +134,8 @@ public final class VirtualIp implements Feature {
         this.hook = config.hook()
                 .map(program -> new FloatingIpHook(program, config.addresses(), hookWorker, this::hookEnded))
                 .orElse(null);
-        // Do not probe whether the address is free if a hook program moves it at a cloud provider. Cloud networks
-        // answer probes for every address, so it would always appear to be in use.
+        // Skip the address-in-use probe if a hook program is configured. Hooks are used in cloud networks, where every
+        // address appears to be in use.
         this.probe =
                 kernel == null || hook != null ? null : new AddressProbe(config.addresses(), device, arpWorker, worker);
         this.election = new VipElection(
@@ -152,8 +150,8 @@ public final class VirtualIp implements Feature {
 
     @Override
     public void open(FeatureContext context) {
-        // Keep reporting a failed takeover long enough to trigger an alert, even if another load balancer has taken the
-        // address.
+        // Report recently resolved problems too. If this host failed to take the virtual IP, the operator should be
+        // alerted even though another host stepped in.
         context.addProblems(() -> problems.recent(Instant.now()));
         context.addProblems(obstacles);
         context.metrics().gauge(VIRTUAL_IP_HELD, () -> holds ? 1 : 0);
@@ -179,8 +177,8 @@ public final class VirtualIp implements Feature {
                 hook.check();
             }
         } catch (IOException e) {
-            // The network interface may simply not be up yet, so a restart could help. Use the kind FAILED, because
-            // systemd does not restart the process after a CONFIGURATION error.
+            // The network interface may not be up yet. Report FAILED rather than CONFIGURATION, so that systemd
+            // restarts the process.
             throw new StartException(StartException.Kind.FAILED, "virtual-ip: " + e.getMessage());
         }
         worker.execute(() -> {
@@ -348,8 +346,8 @@ public final class VirtualIp implements Feature {
     }
 
     /**
-     * At shutdown, lets another load balancer take over the virtual IP, and waits up to 3 s for that. If none can, this
-     * host keeps the address until {@link #close}.
+     * Waits up to 3 s at shutdown for another load balancer to take over the virtual IP. Without a takeover, this host
+     * keeps the address until {@link #close} is called.
      */
     @Override
     public void leave() {
@@ -364,8 +362,8 @@ public final class VirtualIp implements Feature {
     }
 
     /**
-     * Stops this feature and hands the virtual IP over to the successor process. The other load balancers wait for that
-     * process instead of taking the address. Blocks briefly.
+     * Stops this feature and passes the virtual IP to the new process on this host. Other load balancers do not claim
+     * the address during the handover. Blocks briefly.
      */
     @Override
     public void release() {

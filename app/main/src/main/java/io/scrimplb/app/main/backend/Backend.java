@@ -30,7 +30,7 @@ public final class Backend implements RunningRole {
         this.features = core.assemble();
     }
 
-    /** Starts a backend embedded in another program. It has no Unix socket through which CLI commands could find it. */
+    /** Starts a backend embedded in another program. No admin Unix socket is created. */
     public static Backend start(LoadedConfig loaded) throws StartException {
         return start(loaded, Optional.empty());
     }

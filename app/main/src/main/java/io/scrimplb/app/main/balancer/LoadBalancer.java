@@ -128,10 +128,10 @@ public final class LoadBalancer implements RunningRole {
     }
 
     /**
-     * Records that this process has taken over from an older one. The old process may still have requests in flight
-     * that this one cannot see, so no endpoint is reported as drained while it is finishing them.
+     * Records that this process has replaced an old process. The old process may still be using endpoints, so no
+     * endpoint is reported as drained until that process has finished.
      *
-     * @param runs returns whether the old process is still running
+     * @param runs tests whether the old process is still running
      */
     public void replaced(BooleanSupplier runs) {
         core.roster().replaced(runs, core.drainTime());
@@ -168,8 +168,8 @@ public final class LoadBalancer implements RunningRole {
     }
 
     /**
-     * Reports not ready, leaves the cluster, stops accepting connections, and waits up to the drain timeout for
-     * requests in flight.
+     * Shuts down gracefully. The load balancer reports "not ready", leaves the cluster and stops accepting connections.
+     * It then waits until all requests have finished or the drain timeout expires.
      */
     @Override
     public boolean drain() {
@@ -177,14 +177,14 @@ public final class LoadBalancer implements RunningRole {
         if (features.isReleased()) {
             core.extensions().forEach(BalancerExtension::replaced);
         }
-        // Some requests may be waiting for their application to be deployed or woken up. Stop that wait: we have left
-        // the cluster, so we would never hear that the application is back.
+        // Stop holding requests for applications that are being deployed or woken up. We have left the cluster, so we
+        // would never learn when they are ready.
         proxy.members().abandonHolds();
         Duration limit = core.drainTime();
         log.info("draining: {} in flight, waiting up to {} s", proxy.activeExchanges(), limit.toSeconds());
         long start = System.nanoTime();
-        // Tell the proxy whether this was the only load balancer. If so, nothing else serves clients until it is
-        // restarted, so the drain should finish quickly.
+        // Drain faster if there is no other load balancer, because new clients cannot be served until this one
+        // restarts.
         boolean clean = proxy.drain(limit, core.cluster().wasOnlyBalancer());
         if (!clean) {
             log.warn("drain timed out: aborting {} in flight", proxy.activeExchanges());
@@ -196,11 +196,11 @@ public final class LoadBalancer implements RunningRole {
     }
 
     /**
-     * Stops accepting connections during a handover if any application has been stopped for being idle. After {@link
-     * #release}, this process cannot start such an application again, so new clients must wait for the new process,
-     * which can. Call this just before releasing.
+     * If any application is asleep, makes new connections wait for the replacement process. Existing connections are
+     * still served.
      *
-     * <p>Clients wait no longer than they would during a normal startup. Existing connections are still served.
+     * <p>Call this just before {@link #release}, because this process cannot wake applications afterwards. Clients wait
+     * no longer than during a normal startup.
      */
     public void leaveSleepersToNext() {
         if (proxy.members().hasSleepingApplication()) {

@@ -33,9 +33,7 @@ import picocli.CommandLine.Model.CommandSpec;
 
 /** {@code scrimp backup} and {@code scrimp restore}. They work on files, so they need no running process. */
 record BackupCommands(CommandContext context) {
-    /**
-     * The directory in which the system package keeps the configuration and the environment variables of its services.
-     */
+    /** The Linux package's directory for configuration and environment files. */
     private static final Path PACKAGE_CONFIGURATION = Path.of("/etc/scrimplb");
 
     CommandSpec backup() {

@@ -34,8 +34,8 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
 /**
- * Implements {@code scrimp config set}. The system package also uses this command to save the flags of {@code sudo
- * scrimp lb} and {@code sudo scrimp backend}.
+ * Implements {@code scrimp config set}. In a packaged installation, {@code sudo scrimp lb} and {@code sudo scrimp
+ * backend} run this command to save their flags.
  */
 record ConfigSetCommand(CommandContext context) {
     CommandSpec spec() {

@@ -60,8 +60,8 @@ final class DefaultRoleRunner implements RoleRunner {
 
     private static int run(LoadedConfig config, Role role, Member member) {
         try {
-            // Complete the cluster settings, which may involve waiting for a load balancer. The signal handlers are not
-            // installed yet, so Ctrl-C still ends that wait.
+            // This call may wait for a load balancer. Make it before installing our signal handlers, so that Ctrl-C can
+            // interrupt the wait.
             LoadedConfig complete = ClusterBootstrap.complete(config, role);
             return run(signals -> member.run(complete, signals));
         } catch (StartException e) {

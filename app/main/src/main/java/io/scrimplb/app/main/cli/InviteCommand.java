@@ -20,7 +20,10 @@ import java.util.function.Supplier;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
-/** Implements {@code scrimp invite}, which prints the command that adds a machine to the cluster. */
+/**
+ * Implements {@code scrimp invite}. The output is a command that the operator runs on a new machine to join the
+ * cluster.
+ */
 record InviteCommand(CommandContext context) {
     CommandSpec spec() {
         CommandSpec spec = CommandSpecs.create(

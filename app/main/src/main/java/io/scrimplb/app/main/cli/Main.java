@@ -7,23 +7,23 @@ import java.nio.charset.StandardCharsets;
 /** The entry point of the program. */
 public final class Main {
     /**
-     * Controls Netty's buffer leak detection, which costs a load balancer 2 to 3 % of its throughput. It is enabled in
-     * tests. Set this property to find a leak in production.
+     * The system property for Netty's buffer leak detection. Detection costs 2 to 3 % of throughput, so by default only
+     * tests enable it. Set the property to find a leak in production.
      */
     private static final String LEAK_DETECTION = "io.netty.leakDetection.level";
 
     /**
-     * The system property that lets Netty bypass the JDK's allocator for direct memory. It requires Add-Opens in the
-     * jar's manifest.
+     * The system property that lets Netty allocate direct memory itself. It requires {@code Add-Opens} in the jar's
+     * manifest.
      *
-     * <p>When direct memory runs out, the JDK's allocator blocks the whole event loop for half a second per attempt.
-     * Netty's fails immediately, which affects only one connection.
+     * <p>When direct memory runs out, the JDK's allocator blocks the event loop for half a second per attempt. Netty's
+     * allocator fails immediately, so only one connection is affected.
      */
     private static final String OWN_DIRECT_MEMORY = "io.netty.tryReflectionSetAccessible";
 
     /**
-     * The system property that enables Netty's Flight Recorder events. Scrimp turns them off by default, because they
-     * load 90 classes even when nothing is being recorded. Set it to true to record them.
+     * The system property that enables Netty's Flight Recorder events. Scrimp defaults the property to false, because
+     * the events load 90 classes even when nothing is being recorded.
      */
     private static final String FLIGHT_RECORDER_EVENTS = "io.netty.jfr.enabled";
 

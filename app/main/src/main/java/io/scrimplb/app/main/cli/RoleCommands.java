@@ -14,7 +14,10 @@ import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
-/** The commands that run a role until a signal ends it. */
+/**
+ * The long-running commands, such as {@code scrimp lb} and {@code scrimp backend}. Each runs until it is stopped by a
+ * signal.
+ */
 record RoleCommands(CommandContext context) {
     CommandSpec lb() {
         CommandSpec spec = CommandSpecs.create(

@@ -80,7 +80,7 @@ final class ScrimpProgram {
         try {
             return commandLine(args.length == 0 ? "" : args[0]).execute(args);
         } catch (RuntimeException | Error failure) {
-            // picocli handles exceptions thrown by a command, but not errors such as those caused by a damaged jar.
+            // picocli catches a command's exceptions, but lets an Error through. A damaged jar can cause such an Error.
             return report(failure);
         }
     }
@@ -105,8 +105,8 @@ final class ScrimpProgram {
         // Turn off combined short options. Otherwise a typo such as "-config-file" would be read as "-c" with the value
         // "onfig-file".
         program.setPosixClusteredShortOptionsAllowed(false);
-        // Turn off picocli's expansion of @FILE arguments for "scrimp deploy". It runs a user's command, such as curl,
-        // that may use the same syntax itself.
+        // "scrimp deploy" passes its arguments on to a command such as curl, which has its own @FILE syntax. Keep
+        // picocli from expanding those arguments.
         program.setExpandAtFiles(!first.equals("deploy"));
         program.setParameterExceptionHandler(new UsageErrors());
         program.setExecutionExceptionHandler((failure, command, parsed) -> report(failure));

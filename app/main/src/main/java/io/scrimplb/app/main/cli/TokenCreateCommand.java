@@ -132,8 +132,8 @@ final class TokenCreateCommand {
     }
 
     /**
-     * Returns the admin API access level for a role. Returns empty for a backend, whose token is used to join the
-     * cluster instead.
+     * Returns a role's access level for the admin API. Returns empty for the "backend" role, which gets a join token
+     * instead of an API token.
      */
     private static Optional<Access> access(String role) {
         String wanted = role.toLowerCase(Locale.ROOT);
@@ -213,8 +213,9 @@ final class TokenCreateCommand {
     }
 
     /**
-     * Checks that the options suit the token's role. An API token needs a name. A restriction such as {@code --domains}
-     * is rejected if the role would ignore it, because the user would wrongly believe that the token is restricted.
+     * Checks that the options suit the token's role. API tokens require a name. Restrictions such as {@code --domains}
+     * apply only to some roles. For other roles they are an error, since ignoring them would give a false sense of
+     * security.
      */
     private void checkFlags(Optional<Access> access) {
         if (access.isPresent() && name.getValue() == null) {

@@ -17,8 +17,8 @@ import picocli.CommandLine.UnmatchedArgumentException;
 /** Reports an invalid command line in two lines: the error, and how to get help. */
 final class UsageErrors implements IParameterExceptionHandler {
     /**
-     * Hints for commands and flags that users may expect but that do not exist. Each line lists such words, followed by
-     * a colon and the hint.
+     * Hints for nonexistent commands and flags that users are likely to try. Each line has the form {@code word word
+     * ...: hint}.
      */
     private static final String ADVICE = """
             --cert --certificate --key --tls: name "certificates" in "load-balancer-config" of the configuration file

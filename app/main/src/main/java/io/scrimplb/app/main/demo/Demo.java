@@ -141,7 +141,7 @@ public final class Demo implements RunningRole {
                 .orElse("");
     }
 
-    /** Waits for both backends, so that the first request of the user finds them. */
+    /** Waits until both backends are registered, so that the user's first request succeeds. */
     private static void awaitRouted(LoadBalancer loadBalancer) throws StartException {
         long deadline = System.nanoTime() + START_TIMEOUT.toNanos();
         while (loadBalancer.status().registry().applications().stream()

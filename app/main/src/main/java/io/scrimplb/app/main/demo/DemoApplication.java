@@ -97,8 +97,8 @@ final class DemoApplication implements AutoCloseable {
     }
 
     /**
-     * Sends a response. This method is synchronized so that the demo's simulated crash cannot happen halfway through.
-     * The load balancer could not retry such a request, and the user would see an error.
+     * Sends a response. Synchronized so that a simulated crash cannot cut the response short. After a partial response,
+     * the load balancer could not retry, and the user would see an error.
      */
     private synchronized void send(HttpExchange exchange, String text) throws IOException {
         try (exchange) {

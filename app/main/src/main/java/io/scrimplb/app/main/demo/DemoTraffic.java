@@ -11,8 +11,8 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 
 /**
- * Sends a few requests per second, so that the console has something to show, and reports when the set of responding
- * backends changes.
+ * Sends a few requests per second to fill the demo's charts. Also tells the user when a backend stops or starts
+ * responding.
  */
 final class DemoTraffic implements AutoCloseable {
     /** The response header in which an application names its backend. */
@@ -20,8 +20,8 @@ final class DemoTraffic implements AutoCloseable {
 
     private static final Duration PAUSE = Duration.ofSeconds(1);
     /**
-     * Number of requests sent in each burst. The demo balances round-robin over two backends, so the number must be
-     * even. Otherwise a burst between two of the user's own requests would send both to the same backend.
+     * Number of requests per burst of background traffic. Must be even, so that the user's own requests still alternate
+     * between the two backends.
      */
     private static final int REQUESTS_PER_ROUND = 4;
 

@@ -39,25 +39,25 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs a load balancer as a standalone process that can replace a running process and later be replaced itself. See the
- * package {@link io.scrimplb.app.core.process.handover}.
+ * Runs a load balancer as a standalone process. Implements both sides of a handover from an old process to a new one;
+ * see {@link io.scrimplb.app.core.process.handover}.
  */
 public final class LoadBalancerProcess implements ReplaceableProcess {
     /**
-     * How long a handover waits for the new load balancer to become ready. It must exceed the time that a load balancer
-     * spends at startup waiting for backends and certificates.
+     * How long a handover waits for the new load balancer to become ready. Must be longer than the startup timeouts for
+     * finding backends and fetching certificates.
      */
     private static final Duration GETTING_READY = Duration.ofSeconds(15);
 
     /**
-     * How long a new load balancer is given to find its backends during a handover.
+     * How long the new load balancer may take to find its backends during a handover.
      *
-     * <p>If the old process was not ready, this is also the time limit for becoming ready. Waiting longer rarely helps
-     * then, because the cause, such as an occupied port, probably affects the new process too.
+     * <p>Also used as the readiness timeout if the old process was not ready. Waiting longer would be pointless,
+     * because the new process probably has the same problem.
      */
     private static final Duration FINDING_BACKENDS = Duration.ofSeconds(3);
 
-    /** How long to wait for the first health checks, whose default timeout is 2 s. */
+    /** How long to wait for the first health check results. Slightly longer than a check's default timeout of 2 s. */
     private static final Duration FIRST_CHECKS = Duration.ofMillis(2_500);
 
     /**
@@ -67,12 +67,12 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
     private static final Duration FIRST_TUNNELS = Duration.ofSeconds(5);
 
     /**
-     * How long a handover is postponed while the old process has requests waiting for an application to be deployed or
-     * woken up. This is longer than such requests can wait, but shorter than systemd's reload timeout.
+     * How long a handover may be delayed by a deployment or wake-up in the old process. Must be longer than a request
+     * can stay queued, but shorter than systemd's reload timeout.
      */
     private static final Duration HOLDS = Duration.ofSeconds(90);
 
-    /** The transport settings with which the proxy uses epoll if it is available. */
+    /** The transport options that allow the proxy to use epoll. */
     private static final Set<ProxyOptions.Transport> EPOLL =
             EnumSet.of(ProxyOptions.Transport.AUTO, ProxyOptions.Transport.EPOLL);
 
@@ -87,8 +87,8 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
     private final SignalLoop signals;
     private volatile LoadBalancer running;
     /**
-     * Completes when the previous load balancer instance in this process has finished its requests. There is a previous
-     * instance only after a failed handover, from which {@link #resume} recovers by starting a new one.
+     * Completes when the previous {@code LoadBalancer} object has finished its requests. A previous object exists only
+     * after a failed handover; see {@link #resume}.
      */
     private volatile CompletableFuture<?> retiring = CompletableFuture.completedFuture(null);
 
@@ -181,7 +181,7 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
             throws StartException, HandoverException {
         LoadBalancer next;
         try {
-            // The JVM is warmed up already.
+            // Pass false to skip the JVM warm-up, which has already been done.
             next = start(config, handedOver, false);
         } catch (StartException | RuntimeException | Error e) {
             before.abort(String.valueOf(e.getMessage()));
@@ -190,8 +190,8 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
         try {
             Duration limit = before.wasReady() ? GETTING_READY : FINDING_BACKENDS;
             List<String> obstacles = awaitReady(next, handedOver, limit, () -> before.hasEnded() || signals.isOver());
-            // Check that the new load balancer works before giving it the clients. Skip the checks if the old process
-            // has exited, because nothing else is serving the clients.
+            // Check that the new load balancer works before it takes over. If the old process has already exited, take
+            // over unconditionally.
             if (!before.hasEnded()) {
                 if (signals.isOver()) {
                     throw failure(STOPPED);
@@ -220,8 +220,8 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
     }
 
     /**
-     * Waits until the new load balancer has run its first health checks and its tunnels are connected. The old one
-     * keeps serving in the meantime, so clients notice no delay.
+     * Waits for the new load balancer's first health checks and tunnel connections. Clients notice no delay, because
+     * the old process is still serving them.
      */
     private static void awaitFirstChecks(LoadBalancer next) {
         long start = System.nanoTime();
@@ -234,12 +234,12 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
     }
 
     /**
-     * Aborts the handover unless the new load balancer has found its cluster and applications. After a configuration
-     * error, such as a wrong cluster-secret, the old process thus keeps serving.
+     * Aborts the handover unless the new load balancer has found its cluster and applications. This keeps the old
+     * process serving if the new one is misconfigured, for example with a wrong {@code cluster-secret}.
      */
     private static void checkServes(LoadBalancer next, HandoverState before) throws StartException {
-        // Check cluster membership explicitly. Counting applications is not enough, because static applications and
-        // routes restored from disk are served even if the cluster cannot be joined.
+        // Check that the new process has joined the cluster. Having applications proves nothing, because they may come
+        // from the configuration or from saved state.
         if (!hasFoundCluster(next, before)) {
             throw failure("the new process finds no other cluster member, while the running process has "
                     + before.otherMembers()
@@ -263,10 +263,11 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
     }
 
     /**
-     * Waits until a load balancer is ready, has joined the cluster and serves as many applications as its predecessor.
+     * Waits until the new load balancer is ready, has joined the cluster and serves as many applications as the old
+     * one.
      *
      * @param enough returns true to end the wait early
-     * @return the reasons why it is not ready, or an empty list if it is ready
+     * @return the remaining obstacles to readiness, if any
      */
     private static List<String> awaitReady(
             LoadBalancer next, HandoverState before, Duration limit, BooleanSupplier enough) {
@@ -325,8 +326,8 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
     public void release() {
         running.leaveSleepersToNext();
         running.release();
-        // The watchdog would mistake the threads that release() has just stopped for stuck ones. This call restarts it
-        // with only the remaining threads.
+        // Restart the watchdog. Otherwise it would keep monitoring the threads that we just stopped, and report them as
+        // stuck.
         var unused = signals.continueWith(running);
     }
 
@@ -374,10 +375,10 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
     }
 
     /**
-     * Waits for {@code next} to become ready, and then moves the clients from {@code before} to it. Both instances run
+     * Waits until the new load balancer is ready, and then hands it the old load balancer's clients. Both instances run
      * in this process.
      *
-     * @param next the new load balancer; closed on failure, to free its ports for another attempt
+     * @param next the new load balancer. On failure it is closed, to free its ports for another attempt
      */
     private void succeed(LoadBalancer before, LoadBalancer next, HandoverState handedOver) {
         boolean done = false;

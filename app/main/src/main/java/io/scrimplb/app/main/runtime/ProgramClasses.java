@@ -34,8 +34,8 @@ final class ProgramClasses {
             "picocli.CommandLine$IExitCodeGenerator");
 
     /**
-     * Packages that a backend does not preload, because they are mostly for load balancers. The few classes that a
-     * backend needs from them are already loaded at startup.
+     * Packages used mainly by load balancers. Backends skip preloading them, having loaded the few classes they need at
+     * startup.
      */
     private static final List<String> OF_LOAD_BALANCERS = List.of(
             "io.scrimplb.proxy",
@@ -51,8 +51,8 @@ final class ProgramClasses {
             "io.scrimplb.app.core.store");
 
     /**
-     * The packages with which a backend forwards client traffic. If it has loaded neither, the proxy's transport
-     * classes need not be preloaded.
+     * The packages that forward client traffic on a backend. A backend preloads the proxy's transport classes only if
+     * one of these packages is in use.
      */
     private static final List<String> FORWARDING =
             List.of("io.scrimplb.proxy.tunnel", "io.scrimplb.app.routing.local.server");
@@ -67,8 +67,8 @@ final class ProgramClasses {
         File jar = new File(System.getProperty("java.class.path", ""));
         if (jar.isFile()) {
             ClassLoader loader = ProgramClasses.class.getClassLoader();
-            // Preloading is unnecessary with the class data archive, which contains all of the program's classes and,
-            // unlike the jar, is never overwritten.
+            // Skip preloading if the class data archive is in use. The archive contains all classes and is never
+            // overwritten.
             if (!ClassDataArchive.isInUse()) {
                 load(jar, loader, unneeded(role, loader));
             }
@@ -98,11 +98,11 @@ final class ProgramClasses {
     }
 
     /**
-     * Preloads the remaining classes of each Scrimp LB package that is in use, meaning that one of its classes is
-     * already loaded. This skips the packages of disabled features.
+     * Preloads the remaining classes of each Scrimp LB package that already has a loaded class. This leaves out
+     * disabled features.
      *
      * @param program the jar file
-     * @param except packages to skip even if they are in use
+     * @param except packages that must not be preloaded
      */
     static void load(File program, ClassLoader loader, List<String> except) {
         try (JarFile jar = new JarFile(program)) {
@@ -113,8 +113,8 @@ final class ProgramClasses {
                     .map(name ->
                             name.substring(0, name.length() - SUFFIX.length()).replace('/', '.'))
                     .filter(name -> inUse(name.substring(0, name.lastIndexOf('.')), loader, except))
-                    // Finish selecting the classes before loading any. Loading a class also loads its supertypes, whose
-                    // packages would then wrongly pass the inUse filter.
+                    // Run the inUse filter on all classes before loading any. Loading a class also loads its
+                    // supertypes, which would make more packages appear to be in use.
                     .toList()
                     .forEach(name -> load(name, loader));
         } catch (IOException e) {

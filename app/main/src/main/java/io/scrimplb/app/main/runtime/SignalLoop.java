@@ -28,8 +28,8 @@ public final class SignalLoop {
     private static final int FORCED = 143;
 
     /**
-     * The alternative command to suggest for each signal that this process may be unable to receive. A process ignores
-     * SIGHUP if it was started with {@code nohup}, and SIGINT if a script started it with {@code &}.
+     * For each signal that may be ignored, a hint about what to use instead. SIGHUP is ignored under {@code nohup}.
+     * SIGINT is ignored if a script starts the process in the background.
      */
     private static final Map<String, String> INSTEAD =
             Map.of("HUP", "'kill -USR1 %d' reloads the configuration", "INT", "'kill %d' stops it");
@@ -45,12 +45,12 @@ public final class SignalLoop {
     private final List<String> ignored = new ArrayList<>();
     private volatile boolean over;
     private volatile @Nullable RunningRole running;
-    /** Whether {@link #await} has begun to shut down. From then on, {@code running} must not change. */
+    /** Set by {@link #await} when shutdown begins. After that, {@code running} must not change. */
     private boolean closing;
 
     /**
-     * Installs the signal handlers. Call it once, before the role is started, because a signal may arrive while it
-     * starts.
+     * Installs the signal handlers. Call once, before starting the load balancer or backend, so that no signal is
+     * missed during startup.
      */
     public static SignalLoop install() {
         SignalLoop signals = new SignalLoop();
@@ -70,10 +70,7 @@ public final class SignalLoop {
         }
     }
 
-    /**
-     * Starts a graceful shutdown. The call does not count as a signal, so a single SIGTERM that arrives afterwards does
-     * not force an immediate exit.
-     */
+    /** Starts a graceful shutdown. This call does not count towards the two signals that force an immediate exit. */
     void retire() {
         over = true;
         changes.release();
@@ -85,8 +82,8 @@ public final class SignalLoop {
     }
 
     /**
-     * Makes {@code next} the instance that this loop monitors, reloads and eventually shuts down. The caller must close
-     * the instance that it replaces.
+     * Replaces the running role. From now on, this loop monitors, reloads and shuts down {@code next}. The caller must
+     * close the previous role.
      *
      * @return false if shutdown has already begun, in which case nothing changes
      */
@@ -99,7 +96,10 @@ public final class SignalLoop {
         return true;
     }
 
-    /** Returns the load balancer or backend to shut down, and makes later calls to {@code continueWith} fail. */
+    /**
+     * Returns the running role (load balancer or backend), which the caller must shut down. After this call, {@code
+     * continueWith} returns false.
+     */
     private synchronized RunningRole last(RunningRole first) {
         closing = true;
         return Objects.requireNonNullElse(running, first);
@@ -122,8 +122,8 @@ public final class SignalLoop {
     }
 
     /**
-     * Waits for a signal, then drains and closes the role. While waiting, a {@link Watchdog} monitors the role's
-     * threads.
+     * Waits for a shutdown signal, then gracefully stops the load balancer or backend. Until then, a {@link Watchdog}
+     * monitors the threads of {@code role}.
      */
     public void await(RunningRole role) {
         running = role;
@@ -153,8 +153,8 @@ public final class SignalLoop {
     private void handle(String name, Runnable action) {
         try {
             SignalHandler before = Signal.handle(new Signal(name), signal -> action.run());
-            // Record a hint for the user if the process was started with this signal ignored, as under nohup. The JVM
-            // keeps ignoring such a signal, so the handler will never run.
+            // The JVM cannot handle a signal that was already being ignored at startup, such as SIGHUP under nohup.
+            // Suggest an alternative to the user.
             String instead = INSTEAD.get(name);
             if (before == SignalHandler.SIG_IGN && instead != null) {
                 ignored.add(name + " has no effect, "

@@ -1,5 +1,6 @@
 /**
- * Runs a role as a process: signals, and the replacement of a running load balancer.
+ * Runs the load balancer or backend process. This package handles signals and the replacement of a running load
+ * balancer.
  */
 @NullMarked
 package io.scrimplb.app.main.runtime;

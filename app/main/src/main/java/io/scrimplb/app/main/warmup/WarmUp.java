@@ -50,9 +50,9 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Makes the JVM load and compile the load balancer's code before the first clients arrive. A normal start only has time
- * to warm up the {@linkplain #requestPath request path}. When more time is available, a complete load balancer is run
- * on loopback addresses.
+ * Makes the JVM load and compile code before the first clients arrive. A normal startup warms up only the {@linkplain
+ * #requestPath request handling code}. If there is time for a full warm-up, this class runs a complete load balancer on
+ * loopback addresses.
  */
 public final class WarmUp implements AutoCloseable {
     /**
@@ -120,12 +120,11 @@ public final class WarmUp implements AutoCloseable {
     }
 
     /**
-     * Warms up the JVM before this process takes over from a running load balancer. It does so by running a complete
-     * throwaway load balancer, logging only errors. Blocks for several seconds and ignores failures.
+     * Warms up the JVM before a process handover, by running a complete throwaway load balancer. Blocks for several
+     * seconds and ignores failures.
      *
-     * <p>Unlike {@link #requestPath}, this also speeds up the real startup that follows (from 5.5 to 0.8 seconds on a
-     * busy machine). That matters because the old process has left the cluster by then, so neither process notices
-     * changes to the backends until startup is complete.
+     * <p>On a busy machine, this cuts the real startup from 5.5 to 0.8 seconds. That matters because neither process
+     * sees backend changes during the startup.
      */
     public static void beforeReplacing(boolean tls) {
         LogLevel level = new LogLevel();
@@ -140,10 +139,10 @@ public final class WarmUp implements AutoCloseable {
     }
 
     /**
-     * Loads the classes for the class data archive, including the classes needed for a secured cluster, a backend and
-     * the status API.
+     * Loads the classes that should go into the class data archive. This covers secured clusters, backends and the
+     * status API.
      *
-     * @throws IOException on I/O errors, including when another program takes a port first
+     * @throws IOException on an I/O error, such as a port conflict
      */
     public static void loadClasses() throws IOException, GeneralSecurityException, ConfigException, StartException {
         try (WarmUp warmUp = new WarmUp(true)) {
@@ -274,8 +273,8 @@ public final class WarmUp implements AutoCloseable {
     }
 
     /**
-     * Runs the dummy application that answers the warm-up requests. Each connection gets its own thread, because the
-     * load balancer may probe the port while it keeps another connection open for requests.
+     * Runs the dummy application that answers warm-up requests. Uses one thread per connection, so that probes and
+     * requests can run concurrently.
      */
     private void answer() {
         while (!application.isClosed()) {

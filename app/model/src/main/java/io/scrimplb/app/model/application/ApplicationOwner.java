@@ -8,8 +8,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Identifies the tenant for which an operator has reserved an application name. The tenant is described by a domain, a
- * port or both. For example, {@code blog.example.com} means the tenant that serves the application on that domain.
+ * Identifies a tenant by domain, port or both. Operators use this setting to reserve an application name for that
+ * tenant. For example, {@code blog.example.com} identifies the tenant that serves that domain.
  */
 public record ApplicationOwner(Optional<String> domain, Optional<Integer> port) {
     private static final Pattern TEXT = Pattern.compile("([^:]*)(?::([1-9][0-9]{0,4}))?");
@@ -22,8 +22,7 @@ public record ApplicationOwner(Optional<String> domain, Optional<Integer> port) 
                     "must be a domain, a port or both, such as blog.example.com, :5432 or blog.example.com:8443, not "
                             + QuotedText.quote(text));
         }
-        // Accept ".example.com" for "*.example.com", because that is how a wildcard domain is spelled in the name of a
-        // tenant's application.
+        // In tenants' application names, "*.example.com" appears as ".example.com". Accept that spelling too.
         String domain = parts.group(1).startsWith(".") ? "*" + parts.group(1) : parts.group(1);
         return new ApplicationOwner(
                 domain.isEmpty() ? Optional.empty() : Optional.of(NetworkTypes.DOMAIN.parse(domain)),

@@ -15,9 +15,7 @@ import org.semver4j.Semver;
  * alphabetical order. Immutable.
  */
 public final class ApplicationVersion implements Comparable<ApplicationVersion> {
-    /**
-     * The version of endpoints that do not announce a version. It sorts lowest and is compatible with every version.
-     */
+    /** Stands for "no version". It sorts first and is compatible with every version. */
     public static final ApplicationVersion NONE = new ApplicationVersion("", "", new int[0], "");
 
     private static final String SUFFIXES = "(?:-([0-9A-Za-z.-]+))?(?:\\+[0-9A-Za-z.-]+)?";
@@ -25,17 +23,14 @@ public final class ApplicationVersion implements Comparable<ApplicationVersion> 
             Pattern.compile("(?:([A-Za-z][\\w.-]*?)-)??v?([0-9]{1,9}(?:\\.[0-9]{1,9}){0,3})" + SUFFIXES);
 
     /**
-     * Matches a name with a version suffix. The version must have three numbers, because many ordinary names end with
-     * one or two, such as {@code web-1} and {@code php-8.2}.
+     * Matches a name with a three-part version suffix, such as {@code catalog-1.4.2}. Shorter suffixes are too common
+     * in ordinary names, such as {@code web-1} and {@code php-8.2}.
      */
     private static final Pattern IN_NAME = Pattern.compile("(.+?)-(v?[0-9]{1,9}(?:\\.[0-9]{1,9}){2}" + SUFFIXES + ")");
 
     private final String text;
 
-    /**
-     * Identifies the release line, a group of compatible versions that may serve requests side by side. It is derived
-     * by dropping the last number, so 1.4.2 and 1.4.3 share a line. A version with a single number forms its own line.
-     */
+    /** The release line, such as 1.4 for version 1.4.2. Versions in the same line may serve requests side by side. */
     private final String line;
 
     private final int[] numbers;
@@ -58,8 +53,8 @@ public final class ApplicationVersion implements Comparable<ApplicationVersion> 
                 .mapToInt(Integer::parseInt)
                 .toArray();
         String preRelease = Objects.requireNonNullElse(parts.group(3), "");
-        // Derive the release line by dropping the last number, so that 1.4.2 and 1.4.3 count as compatible. If there is
-        // only one number, keep it: it may be a date, a commit or a major version.
+        // Drop the last number to get the release line: 1.4.2 and 1.4.3 both belong to line 1.4. If there is only one
+        // number, keep it, since it may be a date, a commit or a major version.
         String line = Objects.requireNonNullElse(parts.group(1), "")
                 + Arrays.toString(Arrays.copyOf(numbers, Math.max(1, numbers.length - 1)))
                 + numbers.length + "-"
@@ -94,8 +89,8 @@ public final class ApplicationVersion implements Comparable<ApplicationVersion> 
     }
 
     /**
-     * Returns whether {@code written} refers to the given application. For example, {@code catalog} matches every
-     * version of that application, whereas {@code catalog-1.4.2} matches only version 1.4.2.
+     * Returns whether a user-supplied name matches an application. For example, {@code catalog} matches all versions of
+     * the application, while {@code catalog-1.4.2} matches only version 1.4.2.
      *
      * @param announced the application's version, or null if it has none
      */

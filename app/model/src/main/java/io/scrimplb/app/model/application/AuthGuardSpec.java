@@ -5,20 +5,17 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Lists the headers and credentials to remove from every request to an application. This keeps clients from forging
- * identity headers, and keeps an application from seeing passwords or session cookies that are meant for another one.
+ * Lists what to strip from an application's requests. Identity headers are stripped so that clients cannot forge them.
+ * Passwords and session cookies are stripped so that they do not leak between applications.
  *
- * <p>The registry makes this the first filter of each application that uses {@code auth} or could receive such
- * credentials. It is only a description, which the load balancer must replace with an executable filter before passing
- * it to the proxy.
+ * <p>Where needed, the registry adds this spec as the first filter. It must be replaced with an executable filter
+ * before it reaches the proxy.
  *
- * @param headers the headers that only {@code auth} may set, in addition to the identity headers that the proxy always
- *     removes
- * @param cookies the name prefixes of session cookies
- * @param users the users whose passwords are removed, because they are for an application run by someone else; may
- *     contain {@link #ANY_USER}
- * @param logins the application's authentication services, which may serve their own paths on its hosts
- * @param ofTenant whether a tenant may receive the application's requests
+ * @param headers additional identity headers to strip
+ * @param cookies the name prefixes of the cookies to strip
+ * @param users the users whose passwords are stripped; may contain {@link #ANY_USER}
+ * @param logins the application's login services, which may need their own paths on its hosts
+ * @param ofTenant whether the requests may go to a tenant
  */
 public record AuthGuardSpec(
         List<String> headers, List<String> cookies, Set<String> users, List<LoginConfig> logins, boolean ofTenant)

@@ -15,14 +15,15 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * The specification of the {@code auth} filter, which controls who may use an application. The registry adds the {@link
- * Scope}, and the load balancer then replaces the specification with a filter that checks passwords or consults a login
- * service. A specification that reaches the proxy without being replaced rejects all requests.
+ * The settings of the {@code auth} filter, which controls who may use an application.
+ *
+ * <p>This record performs no authentication. The load balancer replaces it with a working filter after the registry has
+ * filled in the {@link Scope}. If the record is ever run as a filter, it rejects all requests.
  *
  * @param users the bcrypt hashes by user name; empty if a login service is used
  * @param login the name of a {@link LoginConfig}, or an empty string
- * @param emails the allowed addresses or {@code @domain} entries for OpenID Connect, in lower case
- * @param groups the allowed groups for OpenID Connect
+ * @param emails for OpenID Connect, the allowed email addresses or {@code @domain} patterns, in lower case
+ * @param groups for OpenID Connect, the allowed groups
  */
 public record AuthSpec(Map<String, String> users, String login, List<String> emails, List<String> groups, Scope scope)
         implements RequestFilter {
@@ -34,12 +35,12 @@ public record AuthSpec(Map<String, String> users, String login, List<String> ema
     public static final String EVERYBODY = "*";
 
     /**
-     * Information that the registry adds to an {@code auth} filter once it knows which application the filter belongs
-     * to.
+     * The context of an {@code auth} filter. The registry fills in this record when it attaches the filter to an
+     * application.
      *
-     * @param tenant the tenant whose CPU allowance pays for the slow password checks; empty for the operator
+     * @param tenant the tenant that is charged for the CPU time of password checks; empty for the operator
      * @param byOperator whether the operator configured the filter
-     * @param login the authentication service that the filter names; empty if it names none that is usable
+     * @param login the filter's authentication service; empty if the filter has no usable service
      */
     public record Scope(String tenant, boolean byOperator, Optional<LoginConfig> login) {
         public static final Scope UNKNOWN = new Scope("", false, Optional.empty());
@@ -56,7 +57,10 @@ public record AuthSpec(Map<String, String> users, String login, List<String> ema
         return filters.stream().anyMatch(AuthSpec::isAuth);
     }
 
-    /** Returns whether the filter requires a password, a login or a client certificate. Its conditions are ignored. */
+    /**
+     * Returns whether the filter requires a password, a login or a client certificate, even if the filter applies only
+     * to some requests.
+     */
     public static boolean isAuth(FilterSpec filter) {
         return filter.unconditional() instanceof AuthSpec || filter.unconditional() instanceof ClientCertificateSpec;
     }
@@ -68,9 +72,8 @@ public record AuthSpec(Map<String, String> users, String login, List<String> ema
     }
 
     /**
-     * Narrows an application's {@code hosts} to those on which the filter's conditions allow it to run. For example, if
-     * the application serves {@code *.example.com} and the filter is limited to {@code a.example.com}, the result is
-     * {@code a.example.com}.
+     * Narrows an application's hosts to those that the filter covers. For example, a filter for {@code a.example.com}
+     * narrows {@code *.example.com} to {@code a.example.com}.
      */
     public static List<String> hostsOf(FilterSpec filter, Collection<String> hosts) {
         if (!(filter instanceof ConditionalSpec conditional)) {
@@ -88,8 +91,8 @@ public record AuthSpec(Map<String, String> users, String login, List<String> ema
     }
 
     /**
-     * Returns the filter with all its conditions removed except those on domains. A filter for {@code
-     * example.com/admin}, for example, becomes a filter for all of {@code example.com}.
+     * Widens a filter to whole domains by dropping all other conditions. For example, a filter for {@code
+     * example.com/admin} becomes a filter for {@code example.com}.
      */
     public static FilterSpec forWholeDomains(FilterSpec filter) {
         if (!(filter instanceof ConditionalSpec conditional)) {
@@ -137,8 +140,8 @@ public record AuthSpec(Map<String, String> users, String login, List<String> ema
     }
 
     /**
-     * Returns true, so that this filter also applies to non-HTTP connections. It rejects all of them, because they
-     * carry no password or session that it could check.
+     * Returns true, so that non-HTTP connections cannot bypass authentication. They carry no credentials, so they are
+     * always rejected.
      */
     @Override
     public boolean judgesConnections() {

@@ -4,13 +4,13 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Describes to the user what a change to the applications would do, with one line per effect.
+ * The effects of a configuration change, each described in one line for the user.
  *
- * @param takesAway the harmful effects: what becomes unreachable or loses its protection. Those that require
+ * @param takesAway the harmful effects, such as a URL becoming unreachable or unprotected. Effects that require
  *     confirmation come first
  * @param others all other effects
- * @param needsConfirmation whether the user must confirm the change. This is the case if it takes a route from a
- *     running application, or moves a protected route to an application without that protection
+ * @param needsConfirmation whether the user must confirm the change. True if a running application would lose a route,
+ *     or if a protected route would move to a less protected application
  */
 public record Effects(List<String> takesAway, List<String> others, boolean needsConfirmation) {
     public static final Effects NONE = new Effects(List.of(), List.of(), false);

@@ -13,12 +13,11 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * An authentication service configured under {@code logins}. Only the operator can define logins.
+ * An authentication service configured under {@code logins}. Only the operator can define these services.
  *
- * @param headers the identity headers, which the login sets and clients cannot set
- * @param cookies the name prefixes of the login's cookies, which are never forwarded to tenants
- * @param domains the domains on which the login may be used, in lower case; wildcards such as {@code *.example.com} are
- *     allowed
+ * @param headers the headers that carry the user's identity. Clients cannot set them
+ * @param cookies prefixes that identify the service's cookies. Matching cookies are never forwarded to tenants
+ * @param domains the lower-case domains that may use the service; wildcards such as {@code *.example.com} are allowed
  */
 public record LoginConfig(String name, Kind kind, List<String> headers, List<String> cookies, List<String> domains) {
 
@@ -34,8 +33,8 @@ public record LoginConfig(String name, Kind kind, List<String> headers, List<Str
     private static final Pattern HOST = Pattern.compile("^https?://(\\[[^]]+]|[\\w.-]*\\w)");
 
     /**
-     * The name prefix of upstreams that connect to an authentication service. No application name starts with this
-     * prefix, so these upstreams cannot collide with those of applications.
+     * The prefix for the upstream names of authentication services. No application name can start with this prefix, so
+     * the names never collide.
      */
     public static final String UPSTREAM = "login:";
 
@@ -46,18 +45,18 @@ public record LoginConfig(String name, Kind kind, List<String> headers, List<Str
     }
 
     /**
-     * Returns the {@link #headers} that tell an application who the user is, such as {@code Remote-User}. Clients may
-     * not send these to any application, because they could impersonate other users.
+     * Returns the headers that tell an application who the user is, such as {@code Remote-User}. To prevent
+     * impersonation, clients may not send these headers to any application.
      */
     public List<String> identityHeaders() {
         return headers.stream().filter(name -> !isCredential(name)).toList();
     }
 
     /**
-     * Returns the entries of {@link #headers} that carry credentials: {@code Authorization} and {@code Cookie}.
+     * Returns {@code Authorization} and {@code Cookie}, if they are listed in {@link #headers}.
      *
-     * <p>These headers are removed from client requests only on the domains of this authentication service. On other
-     * domains, clients need them to authenticate with other applications.
+     * <p>These two headers are stripped only on domains that use this login. Applications on other domains need them
+     * for their own authentication.
      */
     public List<String> credentialHeaders() {
         return headers.stream().filter(LoginConfig::isCredential).toList();
@@ -71,11 +70,11 @@ public record LoginConfig(String name, Kind kind, List<String> headers, List<Str
     public sealed interface Kind {}
 
     /**
-     * Forward authentication, in which the service authorizes each request.
+     * The "forward auth" method, in which an external service authorizes each request.
      *
-     * @param application the operator's application that serves {@code url}, or empty to connect to the host in the URL
-     * @param signIn the URL to which browsers are redirected if the service responds with 401, or empty to forward that
-     *     response
+     * @param application the name of the application that provides the service. If empty, the proxy connects directly
+     *     to the host in {@code url}
+     * @param signIn where to redirect browsers when the service responds with 401. If empty, the browser gets the 401
      */
     public record Forward(URI url, Optional<String> application, Optional<String> signIn) implements Kind {}
 
@@ -114,8 +113,8 @@ public record LoginConfig(String name, Kind kind, List<String> headers, List<Str
     }
 
     /**
-     * Returns whether users sign in through a third-party OpenID Connect provider, where outsiders may have accounts
-     * too. A provider counts as third-party if its host is neither a loopback address nor covered by {@code domains}.
+     * Returns whether this login uses a third-party OpenID Connect provider. Outsiders may have accounts with such a
+     * provider. A provider on a loopback address or within {@code domains} is assumed to be the operator's own.
      */
     public boolean hasForeignProvider() {
         return kind instanceof Oidc oidc
@@ -125,15 +124,12 @@ public record LoginConfig(String name, Kind kind, List<String> headers, List<Str
                                 && Claims.covers(domain, oidc.issuer().getHost().toLowerCase(Locale.ROOT)));
     }
 
-    /**
-     * Returns whether forward authentication requests for this login are sent to the operator's application named
-     * {@code application}.
-     */
+    /** Returns whether the given application is this login's forward authentication service. */
     public boolean isServedBy(String application) {
         return kind instanceof Forward forward && forward.application().equals(Optional.of(application));
     }
 
-    /** Returns the hosts at which the load balancer or browsers reach the service, in lower case. */
+    /** Returns the lower-case host names of the authentication service, including its sign-in page. */
     public List<String> hosts() {
         Stream<String> urls = kind instanceof Forward forward
                 ? Stream.concat(Stream.of(forward.url().toString()), forward.signIn().stream())

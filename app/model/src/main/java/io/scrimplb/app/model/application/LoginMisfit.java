@@ -6,17 +6,16 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A configuration mistake that keeps an {@code auth} filter from using its authentication service, such as a misspelt
- * login name. Clients get 503 until it is fixed. It is shown as a validation warning and as a problem of the running
- * application.
+ * A configuration mistake in an {@code auth} filter, such as a misspelt login name. Clients get 503 until the mistake
+ * is fixed.
  */
 public record LoginMisfit(String fault, String remedy) {
 
     /**
-     * Checks that the login named by {@code auth} exists and suits the filter's {@code emails} and {@code groups}
-     * rules. Does not check whether the login covers the application's domains.
+     * Checks that an {@code auth} filter refers to an existing login, and that its {@code emails} and {@code groups}
+     * rules are valid for that login. Domains are not checked.
      *
-     * @param named the login with that name, or empty if none is defined
+     * @param named the login that the filter refers to, or empty if it is not defined
      * @return the mistake, or empty if there is none
      */
     public static Optional<LoginMisfit> of(AuthSpec auth, Optional<LoginConfig> named) {
@@ -40,16 +39,16 @@ public record LoginMisfit(String fault, String remedy) {
         return Optional.empty();
     }
 
-    /** Returns the mistake of using {@code login} on a host that its {@code domains} setting does not cover. */
+    /** Returns the error for a host that is outside the login's {@code domains}. */
     public static LoginMisfit outside(LoginConfig login) {
         return new LoginMisfit(
                 "uses the login " + login.name() + " outside its domains", "add the domain to the login's domains");
     }
 
     /**
-     * Returns a message for each {@code auth} filter that cannot use the authentication service that it names.
+     * Checks each {@code auth} filter against the configured logins, and returns an error message for each mismatch.
      *
-     * @param hosts the application's hosts, as far as they are known
+     * @param hosts the application's known hosts
      */
     public static List<String> among(List<FilterSpec> filters, Collection<String> hosts, List<LoginConfig> logins) {
         return filters.stream()

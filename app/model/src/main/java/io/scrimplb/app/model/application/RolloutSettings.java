@@ -7,15 +7,14 @@ import java.util.Optional;
 import java.util.OptionalInt;
 
 /**
- * The settings that control how requests are routed to a version of an application.
+ * Controls how requests are divided among an application's versions.
  *
- * @param gate false if the version is compatible with all other versions
- * @param prefer which of the eligible versions receives the requests; ignored if there is a canary
- * @param canary the percentage of clients that are sent to a new version, from 0 to 100, or empty for no canary
- * @param canaryKey the key that identifies a client
- * @param pin the header or cookie with which a request can select a version, if any
- * @param automatic the settings for automatic promotion and rollback, which override {@code canary}; empty for a manual
- *     rollout
+ * @param gate whether to hold back incompatible versions. If false, this version is compatible with all others
+ * @param prefer which version to favor; ignored if there is a canary
+ * @param canary the percentage of clients that get the new version, from 0 to 100; empty for no canary
+ * @param canaryKey how clients are identified for the canary
+ * @param pin a header or cookie that lets a request choose its version
+ * @param automatic the rules for automatic promotion and rollback. If present, {@code canary} is ignored
  */
 public record RolloutSettings(
         boolean gate,

@@ -1,13 +1,12 @@
 package io.scrimplb.app.model.application;
 
 /**
- * A route through which clients reach an application. Components that do not apply to the route's kind are cleared, so
- * that two routes are equal if they match the same traffic. Immutable.
+ * A route through which clients reach an application. Immutable. The constructor clears irrelevant fields, such as the
+ * path of a TCP route, so that equivalent routes are equal.
  *
- * @param port the port on which the load balancer listens, from 0 to 65535, or {@link #UNKNOWN_PORT}
- * @param host a name, an address, {@code *.example.com}, or {@code *} for any host; empty if the route occupies a whole
- *     port
- * @param path a prefix such as {@code /cart}; empty for routes other than HTTP
+ * @param port the load balancer's port, from 0 to 65535, or {@link #UNKNOWN_PORT}
+ * @param host a name, an address, {@code *.example.com}, or {@code *} for any host; empty for TCP and UDP
+ * @param path a prefix such as {@code /cart}; empty except for HTTP
  */
 public record Route(Kind kind, int port, String host, String path) {
     /** The placeholder that a backend uses if it lets the load balancers choose the port. */

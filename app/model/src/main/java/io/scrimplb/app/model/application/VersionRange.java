@@ -52,8 +52,8 @@ public final class VersionRange {
             return RANGE.matcher(text).matches()
                     && version.semantic().filter(range()::isSatisfiedBy).isPresent();
         } catch (RuntimeException beyondTheLibrary) {
-            // Treat the version as outside the range if the semver library throws, as it does for a pre-release with a
-            // twenty-digit number.
+            // The semver library fails on some versions, such as a 20-digit pre-release number. Treat them as out of
+            // range.
             return false;
         }
     }

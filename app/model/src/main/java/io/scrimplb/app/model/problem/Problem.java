@@ -42,13 +42,10 @@ public record Problem(
     /** The condition of an application that still works although one of its endpoints is unavailable. */
     public static final String DEGRADED = "degraded";
 
-    /** The condition of an application whose clients get errors although its endpoints appear healthy. */
+    /** Means that an application's requests are failing even though its endpoints appear healthy. */
     public static final String FAILING = "failing";
 
-    /**
-     * The condition of an application that is not running its intended version, because a new version was rolled back
-     * or a fallback version has taken over.
-     */
+    /** Means that an application is not running its intended version, after a rollback or failover. */
     public static final String VERSION = "version";
 
     /** The condition of a machine that does not answer or is gone. */
@@ -57,14 +54,15 @@ public record Problem(
     /** The condition of a certificate or token that has expired, or will soon. */
     public static final String EXPIRY = "expiry";
 
-    /** The condition of a port whose clients get the self-signed certificate, because there is no other. */
+    /** The condition of a port that has only the self-signed fallback certificate. */
     public static final String SELF_SIGNED = "self-signed";
 
     /** The condition reported when a list of problems has been truncated. */
     public static final String FULL = "full";
 
     /**
-     * The condition of an application that is gone or has an unreadable definition. Requests for its paths get a 503.
+     * Means that an application's paths are blocked with a 503, because the application is gone or its definition is
+     * unreadable.
      */
     public static final String CLOSED = "closed";
 
@@ -75,19 +73,19 @@ public record Problem(
     public static final Comparator<Problem> ORDER =
             Comparator.comparing(Problem::severity).thenComparing(Problem::since);
 
-    // The parameters that have the same meaning in all templates.
+    // Names of placeholders that mean the same in the text of every problem.
     public static final String NAME = "name";
     public static final String MACHINE = "machine";
 
     /**
-     * The placeholder for an application's name in a problem text. It is needed when the problem is about something
-     * else, such as the application's container.
+     * The placeholder for an application's name. Used when the problem's subject is not the application itself but, for
+     * example, its container.
      */
     public static final String APPLICATION = "application";
 
     /** The most severe comes first. */
     public enum Severity {
-        /** Clients get errors, or something is exposed. */
+        /** Clients get errors, or there is a security exposure. */
         ERROR,
         WARNING,
         /** A check of {@code scrimp doctor} was inconclusive. Only that command uses this severity. */
@@ -133,11 +131,9 @@ public record Problem(
     }
 
     /**
-     * Returns a copy of this problem that gets an alert of its own, instead of being merged with similar problems of
-     * the same object.
+     * Returns a copy that gets its own alert instead of being grouped with similar problems.
      *
-     * <p>The copy is identified by its message. That message must therefore not contain changing values such as a
-     * count, or each change would raise a new alert.
+     * <p>Each distinct message raises a new alert, so the message must not contain changing values such as counts.
      */
     public Problem withOwnAlert() {
         return withKey(Integer.toHexString(message().hashCode()));
@@ -156,8 +152,8 @@ public record Problem(
     }
 
     /**
-     * Returns a copy whose texts name {@code machine} instead of saying "this machine". The same is done for the
-     * causes. A machine name that is already set is kept.
+     * Returns a copy in which the words "this machine" are replaced with the given name, including in the causes. A
+     * name set earlier is not overwritten.
      */
     public Problem withMachine(String machine) {
         List<Problem> located = new ArrayList<>();
@@ -167,10 +163,7 @@ public record Problem(
         return withArgument(MACHINE, arguments.getOrDefault(MACHINE, machine)).withCauses(located);
     }
 
-    /**
-     * Returns a copy with {@code replacement} applied to every value that is inserted into the texts of this problem
-     * and its causes.
-     */
+    /** Returns a copy with each message argument transformed by the given function. The causes are transformed too. */
     public Problem withArguments(UnaryOperator<String> replacement) {
         Map<String, String> values = new HashMap<>(arguments);
         values.replaceAll((parameter, value) -> replacement.apply(value));
@@ -208,8 +201,8 @@ public record Problem(
     }
 
     /**
-     * Returns what state the affected object is in, such as {@link #DOWN} for an application that cannot serve
-     * requests. Empty if this kind of problem does not define one.
+     * Returns the condition of the affected object, such as {@link #DOWN} for an application that cannot serve
+     * requests. Returns an empty string if the problem code defines no condition.
      */
     public String state() {
         return code.definition().condition();
@@ -238,7 +231,7 @@ public record Problem(
         return join(sentences, code.definition().message());
     }
 
-    /** Returns what to do, beginning with the remedies for the causes. May be empty. */
+    /** Returns advice on fixing the problem, or an empty string. Advice for the underlying causes comes first. */
     public String hint() {
         Set<String> sentences = new LinkedHashSet<>();
         for (Problem cause : causes) {
@@ -247,7 +240,7 @@ public record Problem(
         return join(sentences, code.definition().hint());
     }
 
-    /** Returns the message and the hint on one line, for places where the subject is already known. */
+    /** Returns the message and the hint on one line, without the summary. */
     public String details() {
         return sentence("", message(), hint());
     }
@@ -283,8 +276,7 @@ public record Problem(
             String parameter = template.substring(open + 1, close);
             String fallback = parameter.equals(NAME) ? subject.name() : open == 0 ? "This machine" : "this machine";
             text.append(template, position, open).append(arguments.getOrDefault(parameter, fallback));
-            // If the inserted argument already ends a sentence, as an error message may, skip the period that follows
-            // it in the template.
+            // Avoid doubled punctuation. If the argument ends with a period or similar, skip the template's own period.
             boolean ended = !text.isEmpty() && ".?!".indexOf(text.charAt(text.length() - 1)) >= 0;
             position = close + (ended && template.startsWith(".", close + 1) ? 2 : 1);
         }

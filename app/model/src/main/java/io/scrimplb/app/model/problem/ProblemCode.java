@@ -14,18 +14,18 @@ import java.util.Map;
 public interface ProblemCode {
 
     /**
-     * The defaults and the text templates of a code.
+     * The defaults and text templates of a problem code.
      *
-     * <p>In a template, <code>{name}</code> is the name of the subject and <code>{machine}</code> is the machine that
-     * has the problem. Every other word in braces is a parameter. Arguments are passed in the order in which the
-     * parameters first appear.
+     * <p>In a template, <code>{name}</code> stands for the affected object, and <code>{machine}</code> for the affected
+     * machine. All other words in braces are parameters, ordered by first appearance.
      *
-     * @param kind the {@linkplain Subject#kind kind of subject} that has such problems
+     * @param kind the type of the affected object, such as "application"
      * @param summary a headline without a final period
-     * @param message full sentences that say what is wrong and what follows from it; empty if the causes say that
+     * @param message full sentences that describe the problem and its consequences; empty to use the text of the
+     *     underlying causes
      * @param hint full sentences that say what to do; may be empty
-     * @param condition the state of the subject, such as {@link Problem#DOWN}; may be empty. A problem with a condition
-     *     remains the same problem when its arguments change
+     * @param condition the state of the affected object, such as {@link Problem#DOWN}; may be empty. A problem with a
+     *     condition keeps its identity when its arguments change
      */
     record Definition(Severity severity, String kind, String summary, String message, String hint, String condition) {
 
@@ -55,8 +55,8 @@ public interface ProblemCode {
     /**
      * The code of a problem received from another process.
      *
-     * <p>The sender may run a different version, with text templates that this process lacks. It therefore sends the
-     * summary, message and hint as finished text, and this code displays them unchanged.
+     * <p>The sender may run a different Scrimp version, so its text templates may be unknown here. The summary, message
+     * and hint therefore arrive as finished text and are displayed unchanged.
      */
     record Received(String name, Definition definition) implements ProblemCode {
 
@@ -67,7 +67,7 @@ public interface ProblemCode {
 
     /** A part of the program that defines its own problem codes. */
     interface Catalogue {
-        /** Returns the codes. It is called only when needed, so that the catalogue is not loaded at startup. */
+        /** Returns this catalogue's codes. Called lazily, to avoid loading them at startup. */
         default List<ProblemCode> problemCodes() {
             return List.of();
         }
@@ -100,10 +100,7 @@ public interface ProblemCode {
         return name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 
-    /**
-     * Creates a problem whose subject needs no name. Use this for subjects that a machine has only one of, such as its
-     * configuration file.
-     */
+    /** Creates a problem about an object that needs no name, such as the machine's only configuration file. */
     default Problem of(Object... arguments) {
         return about("", arguments);
     }

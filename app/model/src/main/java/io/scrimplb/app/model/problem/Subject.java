@@ -10,10 +10,8 @@ public record Subject(String kind, String name) {
     public static final String APPLICATION = "application";
 
     /**
-     * The kind of subject for problems with a file in {@code application-config-dir}.
-     *
-     * <p>When such a file becomes invalid, its application can keep running with the last valid settings. The subject's
-     * name is that application's name, or empty if there is no such application.
+     * The kind used for problems in an application file. The subject is named only if the application is still running
+     * on its last valid settings.
      */
     public static final String APPLICATION_FILE = "application-config-dir";
 

@@ -97,7 +97,8 @@ public final class DocumentEditor {
     }
 
     /**
-     * Sets the value at a path, and creates the objects that lead to it. In a list, any index that does not exist appends the value.
+     * Sets the value at a path, creating any missing parent objects. If a list index is out of range, the value is
+     * appended to the list.
      *
      * @throws UneditableException if the change cannot be made; the document is then unchanged
      */
@@ -128,8 +129,8 @@ public final class DocumentEditor {
     }
 
     /**
-     * Sets a value like {@link #set}, but rewrites only the entries of an object or list that differ. This preserves
-     * the comments between unchanged entries.
+     * Sets a value while changing as little text as possible. In an object or list, only the changed entries are
+     * rewritten, so the comments between the other entries survive.
      *
      * @throws UneditableException if the change cannot be made; it may then have been partially applied
      */
@@ -177,8 +178,8 @@ public final class DocumentEditor {
     }
 
     /**
-     * Finds the entry of {@code list} that corresponds to {@code element}, starting at index {@code from}. Two objects
-     * correspond if they have the same keys, and other values if they are equal. Returns -1 if there is no such entry.
+     * Returns the index of the first match for {@code element} at or after {@code from}, or -1 if there is none.
+     * Objects match if they have the same keys. Other values must be equal.
      */
     private static int indexOfCounterpart(JsonNode element, JsonNode list, int from) {
         for (int i = from; i < list.size(); i++) {
@@ -263,8 +264,7 @@ public final class DocumentEditor {
                 return;
             }
         } catch (UneditableException broken) {
-            // The edit produced invalid syntax. The original text was valid, so report an unsupported layout below
-            // instead of a syntax error.
+            // Do not report a syntax error, because our own edit caused it. Fall through to the error below.
         }
         throw new UneditableException("its layout is too unusual to be changed automatically");
     }
@@ -398,7 +398,7 @@ public final class DocumentEditor {
         return path.matches() ? value : NODES.objectNode().set(path.getMatchingProperty(), nest(path.tail(), value));
     }
 
-    /** Converts all non-null scalars in a value to strings, which is how {@link #parse} reads them. */
+    /** Converts all non-null scalars to strings, to match the output of {@link #parse}. */
     private static JsonNode asText(JsonNode value) {
         if (value.isObject()) {
             ObjectNode object = NODES.objectNode();
@@ -424,8 +424,8 @@ public final class DocumentEditor {
                 return parsed;
             }
         } catch (IOException invalid) {
-            // The parser's message is dropped because it may quote a secret. Loading the file as a configuration
-            // produces a safe message.
+            // Discard the parser's message, which may quote a secret. The configuration loader reports syntax errors
+            // safely.
         }
         throw new UneditableException("it has a syntax error");
     }
@@ -437,8 +437,7 @@ public final class DocumentEditor {
             JsonNode value =
                     parser.currentToken() == JsonToken.VALUE_NULL ? NODES.nullNode() : NODES.textNode(parser.getText());
             int end = position(source, parser.currentLocation().getCharOffset());
-            // Trim trailing whitespace, because the parser counts the line breaks after a multi-line scalar as part of
-            // it.
+            // The parser's end position for a multi-line scalar includes trailing line breaks. Trim them.
             while (end > start && Character.isWhitespace(source.charAt(end - 1))) {
                 end--;
             }

@@ -120,7 +120,7 @@ public final class DocumentParser {
             throw new TooDeep(origin);
         }
         if (parser instanceof YAMLParser yaml && yaml.isCurrentAlias()) {
-            // The message omits the alias name, because it may really be a secret that starts with an asterisk.
+            // Do not quote the alias in the message. It may really be a secret that starts with "*".
             problems.add(
                     origin,
                     "",

@@ -34,10 +34,7 @@ public final class ScalarTypes {
     private static final Pattern INTEGER_PATTERN = Pattern.compile("-?[0-9]{1,18}");
 
     private static final Pattern URL_QUERY = Pattern.compile("\\?.*", Pattern.DOTALL);
-    /**
-     * Matches the user information of a URL, taken as everything up to the last @, even if the URL is otherwise
-     * invalid.
-     */
+    /** Matches a URL up to its last at sign, which covers any user name and password. Also works on malformed URLs. */
     private static final Pattern URL_USER = Pattern.compile("^([A-Za-z]+:/*)?.*@", Pattern.DOTALL);
 
     public static final ScalarType<String> TEXT = new ScalarType<>("text", text -> {
@@ -253,7 +250,7 @@ public final class ScalarTypes {
         return choice(what, known);
     }
 
-    /** Returns a type like {@link #choice(String, Class)} with explicit names, which must be in lower case. */
+    /** Returns a type that accepts any key of the map, ignoring case. The keys must be in lower case. */
     public static <T> ScalarType<T> choice(String what, Map<String, T> known) {
         return new ScalarType<>(known.keySet(), text -> {
             T found = known.get(text.toLowerCase(Locale.ROOT));

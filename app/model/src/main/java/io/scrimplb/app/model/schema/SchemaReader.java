@@ -22,7 +22,7 @@ import java.util.Optional;
  * of the schema. Not thread-safe.
  */
 public final class SchemaReader {
-    /** The key that declares a JSON file's schema to editors. This reader ignores it. */
+    /** The key that text editors use to find a JSON file's schema. This class ignores the key. */
     public static final String SCHEMA_KEY = "$schema";
 
     /** Longer values, such as error pages, are truncated for display. */
@@ -32,7 +32,7 @@ public final class SchemaReader {
     private final TypeChoice types;
     private final List<EffectiveValue> effective = new ArrayList<>();
 
-    /** Chooses the type of a key whose type is not fixed. */
+    /** Chooses how to parse a key's value. The choice may depend on the values of other keys. */
     @FunctionalInterface
     public interface TypeChoice {
         /**

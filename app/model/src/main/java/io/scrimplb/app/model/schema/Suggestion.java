@@ -7,14 +7,13 @@ import java.util.Optional;
 
 /** Suggests the most likely correction for a misspelt word. */
 public final class Suggestion {
-    /** Longer words get no suggestion, which also limits the work. */
+    /** Maximum length of a word for which corrections are suggested. This bounds the cost of the search. */
     private static final int MAX_CHARACTERS = 100;
     /** The minimum length for a prefix or suffix match. Shorter words occur in too many other words. */
     private static final int MIN_PART_CHARACTERS = 4;
 
     /**
-     * Advice for keys that come from other proxies, belong elsewhere, or have been removed. Each line consists of keys,
-     * a colon, and the advice.
+     * Advice for common wrong keys, such as keys from other proxies. Each line has the form {@code key1 key2: advice}.
      */
     private static final String ADVICE = """
         redir redirect return: use "respond" in an entry of "filters"
@@ -44,9 +43,9 @@ public final class Suggestion {
     }
 
     /**
-     * Looks up the advice for a key in the given table.
+     * Looks up the advice for a key.
      *
-     * @param table lines that each consist of words, a colon, and the advice for those words
+     * @param table lines of the form {@code key1 key2: advice}
      */
     public static Optional<String> advice(String key, String table) {
         return table.lines()

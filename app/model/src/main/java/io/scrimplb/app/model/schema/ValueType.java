@@ -23,7 +23,7 @@ public sealed interface ValueType<T> {
      * @param single whether a single element may be written without brackets
      */
     record ListType<T>(String label, ValueType<T> element, boolean single) implements ValueType<List<T>> {
-        /** Creates a list type that accepts a single element without brackets only if the elements are scalars. */
+        /** Creates a list type. If the elements are scalars, users may omit the brackets around a one-element list. */
         public ListType(String label, ValueType<T> element) {
             this(label, element, element instanceof ScalarType<?>);
         }
@@ -32,10 +32,10 @@ public sealed interface ValueType<T> {
     /**
      * An object with a fixed set of keys.
      *
-     * @param implied whether the defaults of the keys apply even if the object is omitted
-     * @param keys the keys, in the order in which {@code config show} and the reference page list them
-     * @param shorthand the key that receives the value if a user writes a single value instead of the object
-     * @param rule a check that returns an error message if values contradict each other, and empty otherwise
+     * @param implied whether the keys get their default values even when the whole object is omitted
+     * @param keys the keys, in display order
+     * @param shorthand the key to set when a user writes a single value instead of the object
+     * @param rule returns an error message if the object's values contradict each other
      */
     record ObjectType(
             boolean implied, List<Key<?>> keys, Optional<Key<?>> shorthand, Function<Values, Optional<String>> rule)
@@ -53,7 +53,10 @@ public sealed interface ValueType<T> {
             return new ObjectType(implied, keys, shorthand, other);
         }
 
-        /** Returns the type of an optional object that may be abbreviated to the value of its first key. */
+        /**
+         * Returns an optional object type with a short form. Users may write just {@code value} instead of
+         * <code>{first: value}</code>.
+         */
         public static ObjectType withShorthand(Key<?> first, Key<?>... others) {
             List<Key<?>> all = new ArrayList<>(List.of(first));
             all.addAll(List.of(others));

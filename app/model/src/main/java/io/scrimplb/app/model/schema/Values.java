@@ -142,8 +142,8 @@ public final class Values {
     }
 
     /**
-     * Flattens a list by one level. Nested lists come from presets: {@code cloudflare}, for example, is written as one
-     * element but parsed into many networks.
+     * Replaces each preset in a list with the values that it stands for. A preset such as {@code cloudflare} arrives
+     * here as a nested list of networks.
      */
     static List<Object> expandPresets(List<?> list) {
         List<Object> expanded = new ArrayList<>();
@@ -158,8 +158,8 @@ public final class Values {
     }
 
     /**
-     * Looks up a value by its type instead of its key. The object must have at most one key of that type. Returns empty
-     * if the value is invalid or was not set explicitly.
+     * Returns the value that has the given type, or empty if the user did not set a valid value. At most one key of
+     * this object may have that type.
      */
     @SuppressWarnings("unchecked") // The key has this type.
     public <T> Optional<T> findWritten(ValueType<T> type) {
@@ -182,8 +182,7 @@ public final class Values {
     }
 
     /**
-     * Returns the {@code wanted} keys as the user wrote them, without conversion or defaults. Keys that were not set
-     * are left out.
+     * Returns the raw values of the given keys, without conversion or defaults. Omits keys that the user did not set.
      */
     public ConfigNode.Mapping written(Collection<Key<?>> wanted) {
         Map<String, ConfigNode> nodes = new LinkedHashMap<>();

@@ -6,9 +6,11 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The combined format: {@code client - - [time] "method path proto" status bytes "referer" "user agent"}. The
- * size includes the response head. Quotes, backslashes and everything outside
- * printable ASCII are written as {@code \xHH}, as nginx does, so that a client cannot forge a line.
+ * Writes the Combined Log Format: {@code client - - [time] "method path proto" status bytes "referer" "user agent"}.
+ * The {@code bytes} field includes the response headers.
+ *
+ * <p>Quotes, backslashes, control characters and non-ASCII bytes are escaped as {@code \xHH}, as in nginx. Escaping
+ * keeps clients from forging log lines.
  */
 final class CombinedLineFormat implements LineFormat {
     private static final char[] HEX = "0123456789ABCDEF".toCharArray();

@@ -57,11 +57,10 @@ final class LineBuffer {
     }
 
     /**
-     * Copies characters up to the first character that must be escaped.
+     * Copies text until it reaches a character that needs escaping.
      *
-     * @param plain indicates for each ASCII character whether it can be written unescaped; non-ASCII characters never
-     *     can
-     * @return the index of the character to escape, or the length of the text
+     * @param plain a lookup table of the ASCII characters that need no escaping
+     * @return the index at which copying stopped
      */
     int putPlain(String text, int from, boolean[] plain) {
         int size = text.length();

@@ -17,9 +17,7 @@ final class LineQueue {
         final byte[] bytes;
         /** The offset just past the last complete line. */
         final AtomicInteger end = new AtomicInteger();
-        /**
-         * The next chunk, or null while this one is still being filled. Once it is set, {@link #end} stops advancing.
-         */
+        /** The next chunk, set when this chunk is full. After that, {@link #end} no longer changes. */
         volatile @Nullable Chunk next;
 
         Chunk(int size) {
@@ -42,9 +40,9 @@ final class LineQueue {
     private volatile @Nullable Chunk spare;
 
     /**
-     * @param waiting the counter of queued bytes, shared by all queues of a log
-     * @param maxWaiting the limit for that counter. Each queue may hold one additional chunk
-     * @param whenFull called when a chunk is full, to wake the writer
+     * @param waiting the total bytes queued for this log; shared with the log's other queues
+     * @param maxWaiting the limit on {@code waiting}. Each queue may exceed the limit by one chunk
+     * @param whenFull wakes the writer when a chunk is full
      */
     LineQueue(AtomicLong waiting, long maxWaiting, Runnable whenFull) {
         this.waiting = waiting;

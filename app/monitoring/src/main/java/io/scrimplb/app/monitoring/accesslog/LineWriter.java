@@ -92,8 +92,8 @@ final class LineWriter {
         try {
             out = target.open();
             if (!cutLine) {
-                // Clear the reported problem, unless the last write failed. Being able to open the file does not prove
-                // that writing works again.
+                // The target is open, so clear the problem. After a write failure, however, only a successful write
+                // clears it.
                 problems.set(List.of());
             }
             return true;

@@ -17,15 +17,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * An asynchronous access log. {@link #write} formats a line and adds it to a per-thread queue, so event loops never
- * wait for each other or for the disk. A writer thread drains the queues every {@link #PERIOD} or when a chunk is full,
- * because waking it for each line would be too expensive. If the queues are full, lines are dropped and counted.
+ * An asynchronous access log. Each event loop appends lines to its own queue, so it never waits for another loop or for
+ * the disk. A background thread writes the lines in batches. If the queues are full, lines are dropped and counted.
  * Thread-safe.
  */
 public final class QueuedAccessLog implements AccessLog, AutoCloseable {
     /**
-     * Maximum number of queued bytes, in addition to one chunk per event loop. The limit is in bytes because clients
-     * control the length of paths and user agents.
+     * Maximum number of queued bytes, not counting the buffer that each event loop is still filling. Limiting the
+     * number of lines would not be enough, because clients can make lines long.
      */
     static final long MAX_WAITING_BYTES = 8L << 20;
 
@@ -81,7 +80,9 @@ public final class QueuedAccessLog implements AccessLog, AutoCloseable {
         return new LineWriter(target, System::nanoTime, LOG);
     }
 
-    /** Opens the log and starts its thread. If the file cannot be opened, this logs a warning, and it is tried again later. */
+    /**
+     * Opens the log file and starts the writer thread. If opening fails, the writer logs a warning and retries later.
+     */
     QueuedAccessLog start() {
         writer.open();
         thread.start();
@@ -189,7 +190,7 @@ public final class QueuedAccessLog implements AccessLog, AutoCloseable {
         return more;
     }
 
-    /** Logs a message when records start being dropped, and another after a full period without drops. */
+    /** Logs when the access log starts dropping records, and again when it recovers. */
     private void logOverflow() {
         long now = System.nanoTime();
         if (now - checkedAt < OVERFLOW_CHECK_PERIOD.toNanos()) {

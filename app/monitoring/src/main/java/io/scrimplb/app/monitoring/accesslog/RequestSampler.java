@@ -26,15 +26,12 @@ import org.jspecify.annotations.Nullable;
  * displace the requests of a quiet application. Thread-safe.
  */
 public final class RequestSampler {
-    /** Number of failed requests, and separately of slow requests, kept per application. */
+    /** The number of failed requests kept per application. The same number of slow requests is kept too. */
     static final int KEPT = 25;
 
     /**
-     * Maximum number of applications that get their own ring buffers for failed and slow requests. Further applications
-     * share one buffer.
-     *
-     * <p>Backends can announce any number of applications, so this limit is needed to cap memory use (3 MB, at 500
-     * bytes per request).
+     * Failed and slow requests are buffered separately for each application, up to this number of applications. Any
+     * further applications share one buffer. The limit keeps memory use to about 3 MB (500 bytes per request).
      */
     static final int MAX_TROUBLE_RINGS = 128;
 
@@ -45,8 +42,8 @@ public final class RequestSampler {
     static final int KEPT_ORDINARY = 128;
 
     /**
-     * Maximum number of applications that get their own ring buffer for requests that were neither failed nor slow.
-     * These buffers take up to 2 MB. See also {@link #MAX_TROUBLE_RINGS}.
+     * The maximum number of per-application ring buffers for ordinary (neither failed nor slow) requests. Together
+     * these buffers take up to 2 MB.
      */
     static final int MAX_ORDINARY_RINGS = 32;
 
@@ -97,8 +94,8 @@ public final class RequestSampler {
         private final AccessLog unlogged = new Entrance(this, false);
 
         /**
-         * The state of the leaky bucket that limits the sampling rate. Each sample moves this time further into the
-         * future, and sampling pauses while it is too far ahead. Races between event loops are harmless.
+         * Limits the sampling rate (leaky bucket). Each sample moves this timestamp forward, and sampling pauses while
+         * the timestamp is too far in the future. Races between event loops are harmless.
          */
         private volatile long fullUntil = nanoTime.getAsLong();
 

@@ -29,7 +29,9 @@ final class RotatedFile implements LogTarget {
     private final int keep;
     private @Nullable SeekableByteChannel channel;
 
-    /** The size at which the file is next rotated. It is raised by {@code maxBytes} each time that rotation fails. */
+    /**
+     * The file size that triggers the next rotation. After a failed rotation, the threshold grows by {@code maxBytes}.
+     */
     private long limit;
 
     /**

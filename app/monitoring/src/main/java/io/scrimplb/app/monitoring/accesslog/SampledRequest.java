@@ -12,15 +12,15 @@ import org.jspecify.annotations.Nullable;
  * A finished request or raw TCP connection. The query string is omitted because it may contain secrets.
  *
  * @param time the start time
- * @param application null if no route matched
- * @param http whether it is a valid HTTP request
- * @param method the HTTP method, or otherwise the protocol, such as {@code tcp}
- * @param url the scheme, host, port and path of an HTTP request, or otherwise the host (if any) and port
- * @param status 0 if the client got no response
- * @param durationNanos the time from the first byte to the response head, or to the end if there was no response
- * @param endpoint the address of the last endpoint tried, as shown in the status; null if there was none
- * @param error the label of the error that the load balancer detected; null if the response came from the application
- * @param client null unless {@code log-requests} selected the request
+ * @param application the application name, or null if no route matched
+ * @param http whether this was a valid HTTP request
+ * @param method the HTTP method. For other traffic, a protocol name such as {@code tcp}
+ * @param url the request URL. For other traffic, the port and any host name
+ * @param status the response status, or 0 if there was no response
+ * @param durationNanos the time until the response headers. Without a response, the total duration
+ * @param endpoint the address of the last endpoint tried, or null
+ * @param error the error that the load balancer detected, or null
+ * @param client the client's address; recorded only for requests that match {@code log-requests}
  */
 public record SampledRequest(
         Instant time,
@@ -38,11 +38,11 @@ public record SampledRequest(
         Place place) {
 
     /**
-     * The position of a request among the samples.
+     * Sequencing information for a sampled request.
      *
-     * @param serial increases with each request that this process samples
-     * @param endNanos the end time, from {@link System#nanoTime}
-     * @param omitted the number of requests of the same kind that were skipped since the previous sample
+     * @param serial the sample's sequence number within this process
+     * @param endNanos when the request ended, from {@link System#nanoTime}
+     * @param omitted how many similar requests were skipped since the previous sample
      */
     public record Place(long serial, long endNanos, long omitted) {}
 

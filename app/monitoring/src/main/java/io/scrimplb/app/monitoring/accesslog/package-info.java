@@ -1,7 +1,7 @@
 /**
- * The access log: one line for each finished request or connection, as JSON or in the combined format. Event loops format the lines and
- * put them into queues ({@link LineQueue}); another thread writes many at once. If the disk or the reader of standard output is too slow,
- * lines are dropped and counted, and requests are not delayed.
+ * The access log. It has one line per finished request or connection, in JSON or Combined Log Format. Event loops add
+ * lines to a {@link LineQueue}, and a background thread writes them in batches. Logging never delays requests: if the
+ * output is too slow, lines are dropped and counted.
  */
 @NullMarked
 package io.scrimplb.app.monitoring.accesslog;

@@ -17,7 +17,7 @@ record AlertMessage(TrackedProblem tracked, Instant began, Optional<Instant> end
         CHANGED,
         /** An operator has announced maintenance. */
         MAINTENANCE,
-        /** It is unknown whether the problem was solved, because the cluster member that reported it is offline. */
+        /** The cluster member that reported the problem has gone offline, so the outcome is unknown. */
         UNKNOWN
     }
 

@@ -38,32 +38,31 @@ public final class Alerts implements AutoCloseable {
     private static final Duration LONGEST_INTERVAL = Duration.ofSeconds(5);
 
     /**
-     * A problem causes an alert only after it has lasted for the {@code alerts.after} delay. The problem list is
-     * normally polled at least this many times within that delay.
+     * Target number of polls during the {@code alerts.after} delay. A problem triggers an alert only if it outlasts
+     * that delay.
      */
     private static final int EVALUATIONS = 5;
 
     /**
-     * Minimum number of times to poll the problem list within the {@code alerts.after} delay, even if polling is
-     * expensive. Load balancers exchange their findings after each poll, and need several exchanges to agree on which
-     * of them sends the alert.
+     * Minimum number of polls during the {@code alerts.after} delay, even if polling is expensive. The load balancers
+     * need several polls to agree on who sends an alert.
      */
     private static final int MIN_EVALUATIONS = 4;
 
     /**
-     * Limits polling of the problem list to about 1 % of a core. For example, if one poll takes 50 ms because there are
-     * thousands of applications, the pause before the next grows to 5 s.
+     * Ratio of the pause between polls to the duration of a poll. For example, a 50 ms poll is followed by a 5 s pause.
+     * Polling the problem list therefore uses about 1 % of a core at most.
      */
     private static final int PAUSE_FACTOR = 100;
 
     private static final Duration LONGEST_PAUSE = Duration.ofSeconds(10);
 
-    /** How long the incident list received from another load balancer is used if no newer list arrives. */
+    /** How long a peer's incident list remains valid after it arrives. */
     private static final Duration MESSAGE_LIFETIME = LONGEST_PAUSE.multipliedBy(3);
 
     /**
-     * Incidents restored from disk are treated as if a peer with this made-up ID had reported them. The load balancer
-     * with the lowest ID sends the alerts, so this ID sorts last to ensure that a real one is chosen.
+     * A dummy peer ID for incidents restored from disk. The peer with the lowest ID sends the alerts, so the dummy ID
+     * must sort last.
      */
     private static final String PREDECESSOR = "\uffff";
 
@@ -94,12 +93,11 @@ public final class Alerts implements AutoCloseable {
     private @Nullable String saved;
 
     /**
-     * Creates the alert service. The suppliers are called each time it checks for problems.
+     * Creates the alert service. The suppliers are called on every poll.
      *
-     * @param status supplies the status. It returns empty during startup, so that applications that have not been
-     *     announced yet are not reported as down
-     * @param shared used to tell whether an incident ended only because of maintenance
-     * @param file stores the open incidents, so that their end can be reported after a restart
+     * @param status supplies the status. Supplies empty during startup, to avoid false alarms
+     * @param shared supplies the shared configuration, for telling a real recovery from the start of maintenance
+     * @param file preserves the open incidents across restarts
      */
     public Alerts(
             Supplier<Optional<Status>> status,
@@ -152,8 +150,8 @@ public final class Alerts implements AutoCloseable {
     }
 
     /**
-     * Checks for problems and queues any alerts that are due. If that is not possible, stops sharing incidents with the
-     * other load balancers, so that one of them takes over alerting after a timeout.
+     * Checks for problems and queues any alerts that are due. If the check fails, this load balancer stops reporting to
+     * its peers, so that a peer eventually takes over alerting.
      */
     private void evaluateOrWithdraw(PeerView view) {
         boolean evaluated = false;
@@ -203,11 +201,11 @@ public final class Alerts implements AutoCloseable {
     }
 
     /**
-     * Restores the incidents that were open before a restart. They count as ongoing for {@code MESSAGE_LIFETIME}, which
-     * gives this process time to detect them again instead of reporting them as solved.
+     * Restores the incidents that were open before a restart. Skipped if there are other load balancers, since they
+     * have newer information.
      *
-     * <p>If the cluster has other load balancers, the saved incidents are ignored, because those peers have newer
-     * information.
+     * <p>Restored incidents stay open for the {@code MESSAGE_LIFETIME} period. Otherwise they could be reported as
+     * solved before this process has had time to detect them.
      */
     private void restore(PeerView view, Instant now) {
         Collection<SharedIncident> open =
@@ -273,11 +271,10 @@ public final class Alerts implements AutoCloseable {
     }
 
     /**
-     * Returns the incidents that each other load balancer last reported, keyed by member ID.
+     * Returns each peer's latest incidents, keyed by member ID.
      *
-     * <p>When a load balancer leaves or falls silent, the others must take over its work. Its incidents with
-     * undelivered alerts are dropped, so that another load balancer sends those. Its incidents with delivered alerts
-     * are returned once more, so that they are not alerted twice.
+     * <p>When a peer leaves or stops reporting, it appears in the result one last time. Incidents with undelivered
+     * alerts are omitted from that last entry, so that another load balancer sends those alerts.
      */
     private Map<String, Map<String, SharedIncident>> others(PeerView view, Instant now) {
         Map<String, Map<String, SharedIncident>> others = new HashMap<>();

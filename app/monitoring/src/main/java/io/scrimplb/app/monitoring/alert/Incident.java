@@ -10,10 +10,10 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks one problem, and decides when this load balancer must send an alert about its start or end. Not thread-safe.
+ * Tracks one problem, and decides when to send the alerts for its start and end. Not thread-safe.
  *
- * <p>Several load balancers may see the same problem. To avoid duplicates, only the one with the lowest ID sends the
- * alert. The others remember that it was sent, so they can report the end even if the sender is gone by then.
+ * <p>If several load balancers see the same problem, only the load balancer with the lowest ID sends alerts. The others
+ * keep track of these alerts, so that they can take over if the sender leaves.
  */
 final class Incident {
     /** How long an ended incident is still shared with the other load balancers. */
@@ -26,8 +26,8 @@ final class Incident {
     static final Duration AWAY_LIMIT = Duration.ofMinutes(10);
 
     /**
-     * How long a cluster member that comes back online has to confirm a problem that it reported earlier. If it does
-     * not, the problem counts as solved.
+     * After a member reconnects, it has this much time to report its problem again. Otherwise the problem counts as
+     * solved.
      */
     static final Duration RETURN_GRACE = Duration.ofSeconds(15);
 
@@ -116,8 +116,8 @@ final class Incident {
         boolean earlier = !isOpen(state) || other.since().isBefore(since);
         if (other.state() == State.TOLD && other.since().isAfter(over) && earlier) {
             if (!isOpen(state)) {
-                // Reset lastSeen for an incident just learned from a peer. Otherwise this load balancer, which may not
-                // have seen the problem yet, would immediately report it as solved.
+                // We learned of this incident from a peer and may not have seen the problem ourselves. Set lastSeen, or
+                // we would immediately report the problem as solved.
                 lastSeen = now;
             }
             state = State.TOLD;

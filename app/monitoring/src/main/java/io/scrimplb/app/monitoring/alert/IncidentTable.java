@@ -13,14 +13,13 @@ final class IncidentTable {
     private final Map<String, Incident> incidents = new TreeMap<>();
 
     /**
-     * Updates all incidents from the latest local and remote observations.
+     * Updates all incidents and returns the alerts that this load balancer must send.
      *
      * @param self the ID of this load balancer
-     * @param found the problems that this load balancer currently sees
-     * @param others the incidents that the other load balancers last reported, keyed by member ID and then by {@link
+     * @param found the current local problems
+     * @param others the latest incidents of each peer. The outer key is the member ID, and the inner key is {@link
      *     TrackedProblem#key}
-     * @param after see {@link Incident#update}
-     * @return the alerts that this load balancer must send
+     * @param after the alert delay; see {@link Incident#update}
      */
     List<AlertMessage> update(
             String self,
@@ -51,8 +50,10 @@ final class IncidentTable {
     }
 
     /**
-     * Returns whether {@code message} would misleadingly say "solved" while {@code found} contains another problem with
-     * the same summary. This happens, for example, when one error in a file is fixed but the file has a second error.
+     * Returns true if the message says "solved" although a problem with the same summary still exists. For example,
+     * fixing one error in a file may reveal a second error.
+     *
+     * @param found the current problems
      */
     private static boolean goesOn(AlertMessage message, List<TrackedProblem> found) {
         return message.ended().isPresent()
@@ -64,8 +65,8 @@ final class IncidentTable {
     }
 
     /**
-     * Returns the alerts that tell a newly added webhook about the ongoing incidents. Omits incidents whose alerts
-     * another load balancer sends.
+     * Returns the alerts that tell a newly added webhook about ongoing incidents. An incident is omitted if another
+     * load balancer is responsible for reporting it.
      */
     List<AlertMessage> open() {
         return incidents.values().stream()

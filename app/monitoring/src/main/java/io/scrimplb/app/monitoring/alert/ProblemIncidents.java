@@ -26,45 +26,36 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Groups related problems into incidents, so that each group causes only one alert. Not thread-safe.
+ * Groups related problems into an incident, which causes a single alert. Not thread-safe.
  *
- * <p>Problems are related if they have the same subject, state and key. For problems with neither state nor key, the
- * summary is compared instead.
+ * <p>Problems are grouped by subject, state and key. If a problem has neither a state nor a key, its summary is used
+ * instead.
  *
- * <p>A tenant could flood the operator with alerts, for example by creating many broken applications. Each tenant
- * therefore has a quota of incidents about applications, another for cluster members, and so on. The operator has
- * larger quotas. Problems beyond a quota are combined into one "too many alerts" incident.
+ * <p>To prevent alert floods, each tenant may have only a few incidents per category, such as applications. The
+ * operator may have more. Excess problems are merged into one "too many alerts" incident.
  */
 final class ProblemIncidents {
     /**
-     * Limits alert floods: a tenant can cause at most this many incidents about its applications, as many about its
-     * cluster members, and so on. An incident counts until {@link #QUOTA_PERIOD} after it has ended.
+     * The maximum number of incidents that a tenant can have in one category, such as applications. The limit prevents
+     * alert floods. An incident keeps counting for an hour after it ends.
      */
     static final int QUOTA = 10;
 
-    /**
-     * The equivalent of {@code QUOTA} for problems that do not belong to a tenant. It does not apply when one of the
-     * operator's applications is down, which always gets its own alert.
-     */
+    /** The per-category incident limit for the operator. Application outages are exempt from this limit. */
     static final int OPERATOR_QUOTA = 30;
 
     static final Duration QUOTA_PERIOD = Duration.ofHours(1);
 
     /**
-     * Reduces alerts for a problem that keeps coming and going. If a problem returns within {@link #QUOTA_PERIOD}, its
-     * next "solved" alert is delayed in case it returns again. Each recurrence multiplies the delay by this factor.
+     * Reduces alerts for a flapping problem. Each time the problem returns within an hour, we wait four times as long
+     * before declaring it solved.
      */
     private static final int DAMPING = 4;
 
-    /**
-     * Problems with this subject kind never cause alerts. Anyone who can reach the cluster port can provoke them, and
-     * could otherwise flood the operator with alerts.
-     */
+    /** Problems in this category never trigger alerts, because anyone who can reach the cluster port can cause them. */
     private static final String CLUSTER = "cluster";
 
-    /**
-     * The subject kinds of problems that concern a cluster member. For these, the subject's name identifies the member.
-     */
+    /** If a problem's subject has one of these kinds, the subject's name identifies a cluster member. */
     private static final Set<String> MEMBER_KINDS = Set.of("member", "backend", "tunnel of");
 
     /** Maximum length of a tenant name in a message. */
@@ -76,9 +67,9 @@ final class ProblemIncidents {
     /**
      * One occurrence of an incident.
      *
-     * @param quota identifies the incident quota that this occurrence counts toward; empty if no quota applies
+     * @param quota identifies the quota that this occurrence counts against, if any
      * @param firing whether the problem has lasted long enough for an alert
-     * @param hold how long the incident stays open after its problem has disappeared
+     * @param hold how long to keep the incident open after the problem disappears
      */
     private record Episode(
             TrackedProblem tracked,
@@ -154,8 +145,8 @@ final class ProblemIncidents {
     }
 
     /**
-     * Starts an incident for a newly seen problem, and counts it against the quota of the affected tenant or the
-     * operator. If that quota is used up, returns the combined "too many alerts" incident instead.
+     * Opens an incident for a new problem. If the problem's owner has reached its incident quota, returns the catch-all
+     * "too many alerts" incident instead.
      */
     private Episode begin(
             TrackedProblem tracked,
@@ -178,8 +169,9 @@ final class ProblemIncidents {
                             .of(object)
                             .withSubject(quota.get())
                             .withSeverity(tracked.problem().severity()));
-            // The quota is used up, so add the problem to the "too many alerts" incident. That incident stays open for
-            // QUOTA_PERIOD after its last problem disappears, so that it cannot itself cause a stream of alerts.
+            // The alert quota is used up, so report the problem under the "too many alerts" incident. That incident
+            // stays open for an extra QUOTA_PERIOD. Otherwise it could keep closing and reopening, with a new alert
+            // each time.
             return open.getOrDefault(
                     others.key(), new Episode(others, Optional.empty(), since, now, false, QUOTA_PERIOD));
         }
@@ -204,8 +196,8 @@ final class ProblemIncidents {
     private static TrackedProblem track(Member self, Problem problem) {
         IncidentKind kind = IncidentKind.of(problem);
         Subject subject = problem.subject();
-        // For an unnamed subject, such as the access log, each load balancer needs its own incident. Identify this load
-        // balancer by name and address, because names need not be unique and member IDs change on restart.
+        // Unnamed subjects, such as the access log, exist on every load balancer. To tell them apart, add this load
+        // balancer's name and address. (The member ID would not survive a restart.)
         String place = subject.name().isEmpty()
                 ? subject + " on " + self.name() + " " + AddressText.of(self.address())
                 : subject.toString();
@@ -217,8 +209,8 @@ final class ProblemIncidents {
     }
 
     /**
-     * Returns the name, such as "(others of acme)", under which a tenant's problems are combined once it has caused too
-     * many alerts. An empty {@code tenant} stands for the operator.
+     * Returns the name of a tenant's "too many alerts" incident, such as "(others of acme)". Pass an empty string for
+     * the operator.
      */
     private static String overflow(String tenant) {
         return tenant.isEmpty()
@@ -227,8 +219,8 @@ final class ProblemIncidents {
     }
 
     /**
-     * Returns a function that finds the tenant for a problem's subject. The result is the tenant that owns the
-     * application or member, or an empty string if the operator owns it.
+     * Returns a function that maps an application or member to its tenant. For the operator's own applications and
+     * members, the function returns an empty string.
      */
     static Function<Subject, String> tenants(Status status) {
         Map<Subject, String> known = new HashMap<>();

@@ -14,14 +14,13 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Tells whether the cluster member that reported a problem is still online. If it is not, the problem's disappearance
- * does not mean that it was solved. Immutable.
+ * Tracks which cluster members are online. This is needed to tell a solved problem from a problem whose reporter went
+ * offline. Immutable.
  *
- * <p>Members are identified by names such as "the backend web1". These stay the same after a restart, except for
- * tenants' backends.
+ * <p>Members have names such as "the backend web1". Names survive a restart, except for tenants' backends.
  *
- * @param backends the name of each backend, keyed by its member handle
- * @param present the names of the members that are online
+ * @param backends maps each backend's handle to its name
+ * @param present the names of the online members
  */
 record Reporters(Map<String, String> backends, Set<String> present) {
     static Reporters of(PeerView view, List<MemberStatus> members) {

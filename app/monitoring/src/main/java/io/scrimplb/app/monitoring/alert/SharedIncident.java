@@ -12,13 +12,13 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * The state of an incident, in the form that load balancers send to each other.
+ * The state of an incident, as exchanged between load balancers.
  *
  * @param tracked the problem, without its message text
- * @param seen whether the sending load balancer currently sees the problem
+ * @param seen whether the sender currently sees the problem
  * @param since when the incident began
- * @param over tells the receiver that every occurrence of this problem that began at or before this time has been
- *     reported as ended; {@link Instant#EPOCH} if none has
+ * @param over a cutoff time, or {@link Instant#EPOCH} for none. Any occurrence of this problem that began by the cutoff
+ *     is already resolved
  */
 record SharedIncident(TrackedProblem tracked, State state, boolean seen, Instant since, Instant over) {
     /**
@@ -93,8 +93,8 @@ record SharedIncident(TrackedProblem tracked, State state, boolean seen, Instant
     }
 
     /**
-     * Returns a copy that names {@code member} as the problem's reporter, unless it already has one. See {@link
-     * TrackedProblem#from}.
+     * Returns a copy with {@code member} as the reporter of the problem. An existing reporter is not overwritten. See
+     * {@link TrackedProblem#from}.
      */
     SharedIncident from(String member) {
         return new SharedIncident(tracked.from(member), state, seen, since, over);

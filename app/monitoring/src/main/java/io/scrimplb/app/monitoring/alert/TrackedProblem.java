@@ -4,12 +4,11 @@ import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.ProblemCode;
 
 /**
- * A problem that is being watched for alerting. Together, {@code kind} and {@code subject} identify its incident on all
- * load balancers.
+ * A problem that may trigger an alert. Across the cluster, problems with the same kind and subject form one incident.
  *
- * @param subject what the incident is about, such as the name of an application that is down
- * @param problem the problem. Its message is empty if only another load balancer has seen it. Its reporter is named as
- *     in {@link Reporters}
+ * @param subject the affected object, such as an application's name
+ * @param problem the details. If only peers have seen the problem, its message is empty. Its reporter field is
+ *     described in {@link Reporters}
  */
 record TrackedProblem(IncidentKind kind, String subject, Problem problem) {
 
@@ -18,7 +17,7 @@ record TrackedProblem(IncidentKind kind, String subject, Problem problem) {
         return kind.label() + ' ' + subject;
     }
 
-    /** Returns a copy with another message and hint, such as the combined texts of all problems that share the incident. */
+    /** Returns a copy with the given message and hint. */
     TrackedProblem withTexts(String message, String hint) {
         var code = new ProblemCode.Received(problem.code().id(), problem.severity(), problem.object(), "");
         return new TrackedProblem(

@@ -20,9 +20,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Delivers messages to one webhook, retrying each until it is accepted or permanently rejected. Messages for the same
- * incident stay in order, but a failing message does not block other incidents. Confined to the alerts thread, which it
- * never blocks.
+ * Delivers alert messages to one webhook. A message is retried until the webhook accepts or permanently rejects it.
+ * Messages about the same incident are delivered in order, while other messages may overtake a failed message.
+ *
+ * <p>All methods must run on the alerts thread. None of them blocks.
  */
 final class WebhookQueue {
     private static final Logger LOG = LoggerFactory.getLogger(WebhookQueue.class);
@@ -44,8 +45,8 @@ final class WebhookQueue {
 
     private final Deque<AlertMessage> waiting = new ArrayDeque<>();
     /**
-     * The retry queue, which is served only when {@code waiting} is empty. It holds the messages whose delivery failed
-     * and, to keep them in order, any later messages about the same incidents.
+     * The messages whose delivery failed. Later messages about the same incident also go here, to preserve their order.
+     * This queue is served only when {@code waiting} is empty.
      */
     private final Deque<AlertMessage> failed = new ArrayDeque<>();
     /** True while a request is in flight or a retry delay is running. */
@@ -56,9 +57,9 @@ final class WebhookQueue {
     private @Nullable Problem problem;
 
     /**
-     * @param sender name of this load balancer
-     * @param firstPause time until the second attempt; doubles up to a minute
-     * @param delivered gets each message that the webhook has accepted
+     * @param sender the name of this load balancer
+     * @param firstPause the initial retry delay. The delay doubles with each retry, up to one minute
+     * @param delivered called when the webhook accepts a message
      */
     WebhookQueue(
             Webhook webhook,
@@ -186,10 +187,10 @@ final class WebhookQueue {
     }
 
     /**
-     * Records a delivery problem, which lasts until the webhook accepts a message.
+     * Records a delivery problem. The next successful delivery clears the problem.
      *
-     * @param kind identifies the type of failure, independently of the response text
-     * @return whether it differs from the previous failure
+     * @param kind the type of failure, without any text from the response
+     * @return true if the type of failure has changed
      */
     private boolean report(String kind, Problem found) {
         if (kind.equals(fault)) {

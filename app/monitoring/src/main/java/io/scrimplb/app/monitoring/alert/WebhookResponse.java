@@ -27,8 +27,8 @@ record WebhookResponse(int status, Optional<Duration> retryAfter, String text) {
 
     private static final int MAX_CHARS = 200;
     /**
-     * When a webhook's response is quoted, parts of the webhook URL are masked in case they are secrets. Parts shorter
-     * than this, such as {@code api}, stay visible.
+     * Error messages mask any part of the webhook URL that is long enough to be a secret. Short parts such as {@code
+     * api} stay visible.
      */
     private static final int SHORTEST_SECRET = 6;
 

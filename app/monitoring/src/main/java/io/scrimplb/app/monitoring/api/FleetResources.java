@@ -36,8 +36,8 @@ public final class FleetResources {
     private final Predicate<String> isCurrent;
 
     /**
-     * @param isCurrent tests whether a revision ID denotes the latest change to a configuration document. Only such a
-     *     change is offered for undo
+     * @param isCurrent tests whether a revision is the latest one of its configuration document. Undo is offered only
+     *     for the latest revision
      */
     public FleetResources(FleetView fleet, EventFeed feed, Overview overview, Predicate<String> isCurrent) {
         this.fleet = fleet;
@@ -128,8 +128,7 @@ public final class FleetResources {
     }
 
     /**
-     * Returns the events as a list, or as an event stream if the client requests that, as a browser's {@code
-     * EventSource} does.
+     * Returns the events as a JSON list. A client that accepts {@code text/event-stream} gets a live stream instead.
      */
     private Reply events(AdminRequest request) throws IOException {
         String known = request.headers().getOrDefault("last-event-id", "");

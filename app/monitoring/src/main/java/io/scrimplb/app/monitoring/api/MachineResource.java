@@ -122,8 +122,8 @@ public final class MachineResource implements Feature, MembershipEvents {
             String host = member.map(MemberStatus::host).orElse(listing.name());
             String handle = member.map(MemberStatus::handle).orElse(host);
             boolean away = listing.present().isEmpty();
-            // The console normally shows a backend and a load balancer on the same machine in one row. Use a separate
-            // row if the backend belongs to a tenant (to show a Revoke button) or has an old cluster secret (to show a
+            // The console normally merges a backend and a load balancer on the same machine into one row. Keep a
+            // separate row if the backend belongs to a tenant (for the Revoke button) or uses an old secret (for the
             // warning).
             boolean needsOwnRow = !listing.claims().isOperator() || !listing.hasPresentSecret();
             // Show the full name if the short one is ambiguous. Always show it for a tenant's backend, which could

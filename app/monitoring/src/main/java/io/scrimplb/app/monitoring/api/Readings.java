@@ -19,8 +19,8 @@ final class Readings {
     private static final int SHORTEST_COMPRESSED_BYTES = 1_000;
 
     /**
-     * Maximum length of a text parameter. It exceeds any name or domain, and ensures that queries to other load
-     * balancers fit in a message.
+     * Maximum length of a text parameter. This is long enough for any name or domain, yet short enough to forward in a
+     * cluster message.
      */
     private static final int MAX_TEXT_CHARS = 300;
 
@@ -34,8 +34,8 @@ final class Readings {
     private Readings() {}
 
     /**
-     * Creates a GET resource that viewers may read. Its responses must not contain secrets, because the compressed size
-     * leaks information about the content.
+     * Creates a GET resource that requires only read access. Responses may be compressed, so they must not contain
+     * secrets. The compressed size would leak information about a secret.
      */
     static Resource resource(String name, Reader reader) {
         return new Resource("GET", "/api/v1/" + name, Access.READ, request -> reply(request, reader));

@@ -32,7 +32,10 @@ import picocli.CommandLine.Model.CommandSpec;
 
 /** Implements {@code scrimp doctor}, which diagnoses the local processes and their environment. */
 public record DoctorCommand(CommandContext context) {
-    /** Response timeout. The process may take up to {@link Doctor#LIMIT} to run the checks. */
+    /**
+     * How long to wait for the running process to return its check results. Slightly longer than the time limit for the
+     * checks.
+     */
     private static final Duration ANSWER = Doctor.LIMIT.plusSeconds(3);
 
     public CommandSpec spec() {

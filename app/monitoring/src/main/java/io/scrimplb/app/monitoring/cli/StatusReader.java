@@ -66,7 +66,7 @@ final class StatusReader {
         return read("problems", "applications");
     }
 
-    /** Converts the JSON returned by {@link #read} to a {@code Status}. The caller may have removed entries from it. */
+    /** Converts the JSON returned by {@link #read}, possibly after filtering, to a {@code Status}. */
     Status status(JsonNode response) {
         addMissingFields(response.path("problems"));
         Lists lists = ProcessApi.bind(response, Lists.class);
@@ -98,10 +98,10 @@ final class StatusReader {
     }
 
     /**
-     * Fills in the {@code code}, {@code hint} and {@code subject} of problems that lack them. Older versions do not
-     * send these fields, and the CLI may talk to one during an upgrade.
+     * Adds the {@code code}, {@code hint} and {@code subject} fields where they are missing. Servers that run an older
+     * version do not send these fields.
      *
-     * @param entries a JSON array of problems, which is changed in place
+     * @param entries a JSON array of problems, modified in place
      */
     static void addMissingFields(JsonNode entries) {
         String application = Subject.APPLICATION + ' ';
@@ -121,8 +121,8 @@ final class StatusReader {
     private record Lists(List<MemberEntry> members, List<ProblemEntry> problems, List<String> unanswered) {}
 
     /**
-     * An application as listed in a backend's status. Unlike a load balancer's entry, it has no traffic figures and has
-     * routes instead of domains. It lists an endpoint only while the application is asleep.
+     * An application as listed in a backend's status response. The {@code endpoints} list is filled in only for a
+     * sleeping application.
      */
     private record Offered(String name, @Nullable String protocol, List<String> routes, List<Sleeping> endpoints) {
         ApplicationEntry toEntry() {

@@ -83,8 +83,8 @@ final class StatusSummary {
     }
 
     /**
-     * Returns the application's name for {@code scrimp status} on a backend, followed by "(sleeping)" if it is asleep.
-     * A backend lists endpoints only for sleeping applications, so any endpoint means that it is asleep.
+     * Formats an application's name for {@code scrimp status} on a backend: "blog" or "blog (sleeping)". A backend
+     * signals sleep by listing a placeholder endpoint.
      */
     static String nameAtBackend(ApplicationEntry application) {
         return application.name() + (application.endpoints().isEmpty() ? "" : " (sleeping)");

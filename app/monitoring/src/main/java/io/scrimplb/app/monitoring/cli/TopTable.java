@@ -13,10 +13,7 @@ import java.util.Map;
 
 /** Renders and sorts the table for {@code scrimp top}. Not thread-safe. */
 final class TopTable {
-    /**
-     * A row moves up only if its value exceeds the row above by this factor, which keeps the order stable enough to
-     * read.
-     */
+    /** A row must lead by 20% to overtake another row. This keeps the rows from jumping around. */
     private static final double CLEARLY = 1.2;
 
     /** The sort orders, each with the key that selects it. */
@@ -160,8 +157,8 @@ final class TopTable {
     }
 
     /**
-     * Sorts the rows by descending value, without letting similar rows swap places on every refresh. Starting from the
-     * previous order, with new rows last, a row moves up only past rows with a clearly lower value.
+     * Sorts the rows by descending value. To keep the display steady between refreshes, a row overtakes another only if
+     * its value is clearly higher. New rows start at the bottom.
      */
     private List<Row> sort(List<Row> rows) {
         Map<String, Integer> places = new HashMap<>();

@@ -10,8 +10,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Serves the console's static files. They are public because they contain no data, and the page asks for a token when
- * the API requires it. Thread-safe.
+ * Serves the console's static files. No login is needed, because all sensitive data comes from the API. Thread-safe.
  */
 public final class ConsoleFiles {
     static final String PAGE = "index.html";
@@ -19,8 +18,8 @@ public final class ConsoleFiles {
     private static final String HTM = "/META-INF/resources/_static/htm/3.1.1/";
 
     /**
-     * The Content Security Policy. It allows only same-origin resources and requests, and forbids inline scripts and
-     * styles, framing and base URLs.
+     * The Content Security Policy. The console may load resources only from its own origin. It may not use inline
+     * scripts, inline styles or a {@code <base>} element, and may not be embedded in a frame.
      */
     private static final String POLICY = "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self';"
             + " img-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";

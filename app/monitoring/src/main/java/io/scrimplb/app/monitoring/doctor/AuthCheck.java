@@ -73,8 +73,8 @@ final class AuthCheck {
     }
 
     /**
-     * Returns a port that serves the application without TLS, if there is one. If trusted proxies are configured,
-     * listeners without TLS are not reported, because a proxy in front may terminate TLS.
+     * Finds a port that serves the application without TLS. Plain HTTP listeners are ignored if there are trusted
+     * proxies, because those proxies may terminate TLS.
      */
     private static Optional<String> clearTextPort(ProxySpec spec, String application) {
         Set<String> unencrypted = spec.listeners().stream()
@@ -115,8 +115,8 @@ final class AuthCheck {
     }
 
     /**
-     * Returns whether another program listens on the port on all interfaces. This process's own ports are ignored,
-     * because they admit only load balancers.
+     * Returns whether another program listens on {@code port} on all interfaces. Our own sockets do not count, because
+     * they accept connections only from load balancers.
      */
     static boolean listensEverywhere(int port) {
         return SocketTable.listeners(port).stream()

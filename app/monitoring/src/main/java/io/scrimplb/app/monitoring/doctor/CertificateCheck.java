@@ -10,8 +10,8 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * A doctor check that reports the next expiry among the server certificates. The expiry is omitted if any certificate
- * has a known problem. Stateless.
+ * The certificate check of {@code scrimp doctor}. If all server certificates are fine, it reports which will expire
+ * first. Stateless.
  */
 final class CertificateCheck {
     static final String NAME = "certificates";
@@ -25,8 +25,7 @@ final class CertificateCheck {
         if (certificates.stream()
                 .anyMatch(one -> one.origin() == CertificateSource.SELF_SIGNED
                         || one.problem().isPresent())) {
-            // Report only certificates that are still being ordered. Other certificate issues already appear in the
-            // general problem list.
+            // Report only pending certificate orders. Other certificate problems are already reported elsewhere.
             return certificates.stream()
                     .filter(CertificateStatus::isBeingOrdered)
                     .flatMap(certificate -> certificate.problem().stream())

@@ -17,7 +17,7 @@ final class DiskCheck {
 
     /** The minimum free space needed for certificates and the shared configuration. */
     private static final long NEEDED_BYTES = 16L << 20;
-    /** The warning threshold for free space. A busy access log can fill this in less than an hour. */
+    /** Warn when less space than this is free. A busy access log can grow by 512 MiB in under an hour. */
     private static final long NEAR_BYTES = 512L << 20;
 
     private DiskCheck() {}

@@ -58,11 +58,11 @@ public final class Doctor {
     }
 
     /**
-     * Creates a doctor that lists the problems already in the status, followed by the results of its own checks. To
-     * avoid contradictions, it does not report "ok" for an area, such as ports, that has a known problem.
+     * Creates a doctor that lists known problems before the results of its checks. If an area such as "ports" has a
+     * known problem, that area is never also reported as "ok".
      *
-     * @param known supplies the problems already in the status
-     * @param checks creates the checks for each run, so that they use no memory between runs
+     * @param known supplies the problems from the process's status
+     * @param checks creates the checks anew for each run, to save memory between runs
      */
     Doctor(Callable<List<Problem>> known, Supplier<List<Check>> checks, Duration limit) {
         this.known = known;
@@ -90,7 +90,7 @@ public final class Doctor {
         try {
             mine.complete(runAll());
         } catch (RuntimeException | Error e) {
-            // Propagate the failure, because waiting callers would take an empty list to mean that all is well.
+            // Pass the exception to all waiting callers. An empty result would wrongly mean "no problems".
             mine.completeExceptionally(e);
         } finally {
             synchronized (this) {
@@ -161,7 +161,7 @@ public final class Doctor {
         return List.of(failure.withSubject(new Subject(check, "")));
     }
 
-    /** Returns the name of the check under which a finding or a known problem is listed. */
+    /** Returns the heading, such as "ports", under which {@code scrimp doctor} lists a problem. */
     public static String checkOf(Problem problem) {
         String kind = problem.subject().kind();
         if (problem.code() instanceof DoctorFinding) {

@@ -91,9 +91,9 @@ final class DomainCheck {
                         .filter(address -> !own.contains(address))
                         .findFirst()
                         .orElseThrow();
-                // The domain points to an address that is not known to be ours. Behind NAT, it could still be our
-                // public address. We can rule that out if the address is private, or if we already know our public
-                // address for that IP version.
+                // The domain resolves to an address that we do not recognize. It might belong to our NAT gateway. We
+                // can rule that out if the address is private, or if we have a different public address of the same IP
+                // version.
                 boolean known = PrivateAddresses.isPrivate(other)
                         || own.stream().anyMatch(ours -> !PrivateAddresses.isPrivate(ours) && sameFamily(ours, other));
                 (known ? foreign : translated).add(domain + " (" + other.getHostAddress() + ")");

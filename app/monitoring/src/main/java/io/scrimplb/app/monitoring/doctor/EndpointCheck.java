@@ -28,8 +28,8 @@ final class EndpointCheck {
     static final String NAME = "applications";
 
     /**
-     * Maximum number of endpoints to probe. If none responds, probing takes 6 s, which is within {@link Doctor#LIMIT}.
-     * Any further endpoints are left to the health checks.
+     * Maximum number of endpoints to probe. It keeps the worst-case duration at 6 seconds, below the timeout of {@code
+     * scrimp doctor}.
      */
     private static final int MAX_ENDPOINTS = 4 * Prober.PARALLEL;
     /** The connect timeout, which allows for one retransmission after 1 s. */
@@ -54,9 +54,11 @@ final class EndpointCheck {
     }
 
     /**
-     * Returns a finding that says the applications in {@code udp} were not checked, because a UDP port cannot be tested
-     * by connecting. Leaves out those in {@code reported}, which already have a known problem. Returns empty if none
-     * remain.
+     * Returns a note that the UDP applications could not be tested, because UDP has no connections. Returns empty if
+     * there are no applications to mention.
+     *
+     * @param udp the names of the UDP applications
+     * @param reported applications with a known problem, which are left out of the note
      */
     static Optional<Problem> notAsked(Stream<String> udp, Set<String> reported) {
         String names = udp.filter(name -> !reported.contains(name))
@@ -112,8 +114,8 @@ final class EndpointCheck {
     }
 
     /**
-     * Returns the result of connecting to an endpoint, or null if it was not tested. An endpoint behind a tunnel cannot
-     * be tested directly. It counts as refusing connections if the proxy has stopped using it after failures.
+     * Returns the result of the endpoint's connection test, or null if there was no test. The test cannot see through a
+     * tunnel. A tunneled endpoint counts as {@code REFUSED} if the proxy has ejected the endpoint.
      */
     private static @Nullable Result result(EndpointStatus endpoint, Map<String, Result> results) {
         Result found = results.get(endpoint.address());

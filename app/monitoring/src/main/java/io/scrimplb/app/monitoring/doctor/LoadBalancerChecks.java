@@ -101,8 +101,8 @@ public record LoadBalancerChecks(
     }
 
     /**
-     * Returns a finding that states how many members the cluster has. A single load balancer whose backends all run on
-     * the same machine is reported as a single machine instead.
+     * Reports the number of load balancers and backends. A cluster with one load balancer and only local backends is
+     * reported as a single machine.
      */
     static Problem machines(List<Member> members) {
         long balancers = members.stream()
@@ -116,7 +116,7 @@ public record LoadBalancerChecks(
                         backends + (backends == 1 ? " backend" : " backends"));
     }
 
-    /** Returns whether the names and the addresses of the members all belong to one machine. */
+    /** Returns whether all members run on the same machine, judging by their names and addresses. */
     static boolean isOneMachine(List<Member> members) {
         long addresses = members.stream()
                 .map(member -> member.address().getAddress())

@@ -49,10 +49,7 @@ public final class PeerProbe implements Feature {
      */
     record Observation(String version, Duration ahead, Map<Integer, Result> ports) {}
 
-    /**
-     * @param ports the ports to probe, with {@link #quic} ports as negative numbers. Invalid ports, and those beyond
-     *     the limit, are dropped
-     */
+    /** @param ports the ports to probe. A negative number denotes a QUIC port. Invalid and excess ports are dropped */
     private record Request(List<Integer> ports) {
         Request {
             ports = ports.stream()
@@ -103,8 +100,7 @@ public final class PeerProbe implements Feature {
 
         JsonBinding portsAsKeys =
                 JsonBinding.STANDARD.with(Integer.class, String.class, Object::toString, Integer::valueOf);
-        // Never resend a request. Clock skew is computed from the time of the first send, so the delay before a resend
-        // would look like skew.
+        // Disable resending. The request measures clock skew, and the delay of a resend would distort the result.
         this.question = new Question<>("doctor", Codec.of(Request.class), Codec.of(portsAsKeys, Response.class))
                 .withResendInterval(Duration.ZERO)
                 .withMaxInProgress(MAX_QUEUED_REQUESTS);

@@ -48,7 +48,7 @@ final class ProcessCheck {
                 : DoctorFinding.FILE_LIMIT_SUFFICIENT.of(max, maxConnections);
     }
 
-    /** Checks how much of the heap is in use after a collection. Looks at the pool for old objects, the largest one. */
+    /** Checks heap usage after garbage collection. Only the largest memory pool, the old generation, is examined. */
     static List<Problem> memory() {
         return ManagementFactory.getMemoryPoolMXBeans().stream()
                 .filter(pool -> pool.getType() == MemoryType.HEAP && pool.getCollectionUsage() != null)

@@ -33,12 +33,9 @@ public record SeedCheck(
     static final String NAME = "seeds";
 
     private static final Duration CONNECT = Duration.ofMillis(1_500);
-    /**
-     * A load balancer republishes its address periodically. The doctor reports an error if that has not succeeded for
-     * this many periods.
-     */
+    /** The number of publishing periods that may pass without a successful seed update before an error is reported. */
     private static final int PERIODS = 3;
-    /** How far a seed's timestamp may be in the future before clock skew is reported. */
+    /** The tolerated clock skew for seed timestamps that lie in the future. */
     private static final Duration CLOCK_TOLERANCE = Duration.ofSeconds(5);
 
     List<Problem> run() {

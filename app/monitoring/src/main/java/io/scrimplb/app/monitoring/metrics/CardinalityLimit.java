@@ -22,8 +22,8 @@ final class CardinalityLimit {
     }
 
     /**
-     * Forgets the label values that are no longer {@code present}, and admits new ones up to the limit. Call this at
-     * each scrape, before {@link #label}.
+     * Updates the set of allowed label values. Removes values that are no longer in use, and then adds new values up to
+     * the limit. Call this on each scrape, before {@link #label}.
      */
     void refresh(Collection<String> present) {
         admitted.retainAll(new HashSet<>(present));

@@ -41,8 +41,8 @@ public final class LoadBalancerMetrics {
             "Connections closed because the connection memory budget was exhausted.");
 
     /**
-     * Maximum number of certificate files with their own series. The rest share one series, which shows the earliest
-     * expiry.
+     * Maximum number of certificate files that are reported individually in the metrics. For the remaining files, only
+     * the earliest expiry is reported.
      */
     static final int MAX_CERTIFICATES = 200;
 

@@ -5,13 +5,11 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Keeps the counters labeled {@code other} from decreasing. Not thread-safe.
+ * Keeps overflow counters from decreasing. Not thread-safe.
  *
- * <p>Such a counter sums all applications or endpoints that have no series of their own. Removing one of them lowers
- * the sum, which Prometheus would mistake for a counter reset.
- *
- * <p>This class therefore adds up only the increases between scrapes. An increase that coincides with a removal may be
- * lost.
+ * <p>When there are too many applications or endpoints, the excess is summed under the label "other". Removing an
+ * application could lower this sum, which Prometheus would mistake for a counter reset. So this class accumulates only
+ * the increases between scrapes. An increase may be lost if it coincides with a removal.
  */
 final class OverflowTotals {
     private record Key(String metric, List<String> labels) {}
@@ -20,10 +18,7 @@ final class OverflowTotals {
 
     private final Map<Key, Total> totals = new HashMap<>();
 
-    /**
-     * Adjusts the metric's series labeled {@code other}, so that their values are never lower than in the previous
-     * scrape.
-     */
+    /** Adjusts each series that has the label value "other", so that it never decreases between scrapes. */
     void keepMonotonic(MetricFamily family) {
         family.series().forEach((labels, cell) -> {
             if (labels.contains(CardinalityLimit.OTHER)) {

@@ -19,16 +19,16 @@ import java.util.Set;
 import java.util.function.UnaryOperator;
 
 /**
- * Converts the proxy's counters to Prometheus series at each scrape. A series therefore disappears together with the
- * object that it measures. Thread-safe.
+ * Exports the proxy's counters to Prometheus. The series are rebuilt at each scrape, so removed applications and
+ * endpoints disappear automatically. Thread-safe.
  *
- * <p>Unlike all other metrics, these bypass Micrometer to save memory. For 1,000 applications with two endpoints each,
- * Micrometer would need 5.8 MB instead of 0.3 MB, out of a heap that may be only 64 MB.
+ * <p>This class bypasses Micrometer to save memory. For 1,000 applications with two endpoints each, it needs 0.3 MB,
+ * whereas Micrometer would need 5.8 MB.
  */
 final class TrafficCollector implements MultiCollector {
-    /** Maximum number of applications with their own series. Each has up to about 30 series. */
+    /** Maximum number of applications that get individual metrics. Each application adds up to about 30 time series. */
     static final int MAX_APPLICATIONS = 500;
-    /** Maximum number of endpoints with their own series, across all applications. Each has about 9 series. */
+    /** Maximum total number of endpoints that get individual metrics. Each endpoint adds about 9 time series. */
     static final int MAX_ENDPOINTS = 2_000;
 
     /** The value of the {@code state} label for an endpoint that is healthy and in service. */
@@ -55,8 +55,8 @@ final class TrafficCollector implements MultiCollector {
         Collection<EndpointCounters> endpoints = source.endpoints();
         Collection<ApplicationCounters> faults = source.applications();
         Set<String> names = new LinkedHashSet<>();
-        // Requests that match no application should always have their own metric series. Add their placeholder name
-        // first, because names beyond the limit are merged into "other".
+        // Only a limited number of names get their own metric series; the rest are merged into "other". Add
+        // NO_APPLICATION first, so that unrouted requests always have a series.
         names.add(RequestCounters.NO_APPLICATION);
         faults.forEach(counters -> names.add(counters.application()));
         requests.forEach(counters -> names.add(counters.application()));

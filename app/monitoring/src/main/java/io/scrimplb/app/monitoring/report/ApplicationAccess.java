@@ -27,7 +27,9 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** Adds an application's URLs and access restrictions to its overview row, based on the configuration. Immutable. */
+/**
+ * Derives an application's URLs and access restrictions from the configuration, for display in the overview. Immutable.
+ */
 final class ApplicationAccess {
     /** The kinds of protection, in the order in which they are listed. */
     private static final List<String> KINDS =

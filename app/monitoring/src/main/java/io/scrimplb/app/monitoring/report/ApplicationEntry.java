@@ -16,15 +16,15 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An application as {@code /api/v1/applications} lists it. Each load balancer creates one entry, {@link ApplicationMerge} combines the entries
- * of all load balancers, and commands read the result.
+ * One application in the response of {@code /api/v1/applications}. {@link ApplicationMerge} combines the entries from
+ * all load balancers.
  *
- * @param protocol null if nothing usable was announced
- * @param waiting the number of requests that wait for an endpoint
- * @param forgottenAt when an application without endpoints loses its routes
- * @param errors the errors per second with which load balancers responded themselves, by cause, such as {@code connect-failed}
- * @param endpointCount the number of all endpoints; present only in responses that may leave some out
- * @param requestsByLoadBalancer requests per second; empty before the entries are merged
+ * @param protocol the protocol, or null if the application has no usable definition
+ * @param waiting the number of queued requests
+ * @param forgottenAt when the routes will expire; set only if there are no endpoints
+ * @param errors the load balancers' own error responses per second, keyed by a cause such as {@code connect-failed}
+ * @param endpointCount the total number of endpoints, in case the list is truncated
+ * @param requestsByLoadBalancer each load balancer's requests per second; filled in by the merge
  */
 public record ApplicationEntry(
         String name,
@@ -40,10 +40,10 @@ public record ApplicationEntry(
         Map<String, Double> requestsByLoadBalancer) {
 
     /**
-     * An endpoint of the application. {@link EndpointStatus} describes the fields up to {@code version}.
+     * An endpoint of the application. Most fields are documented in {@link EndpointStatus}.
      *
      * @param loadBalancers if the load balancers disagree about the endpoint's state, the names of those that report
-     *     {@code condition}; otherwise empty
+     *     the state shown; otherwise empty
      */
     public record Endpoint(
             String address,
@@ -73,9 +73,8 @@ public record ApplicationEntry(
         public static final Condition FIT = new Condition("fit", null, null);
 
         /**
-         * The endpoint states, most important first. If several apply, only the first is shown. States set by an
-         * operator lead the list because they explain the rest: a disabled endpoint, for example, may well be unhealthy
-         * too.
+         * The endpoint states in display priority order. Only the first applicable state is shown. For example, an
+         * endpoint that is both disabled and unhealthy is shown as disabled.
          */
         private static final List<String> STATES = List.of(
                 "disabled",
@@ -123,10 +122,7 @@ public record ApplicationEntry(
             return isFit() || isHeld();
         }
 
-        /**
-         * Returns whether the endpoint is out of service for a reason worth showing. Waiting for a rollout to switch
-         * traffic to the endpoint's version is normal, and does not count.
-         */
+        /** Returns whether the endpoint is out of service for any reason other than a pending rollout. */
         public boolean isTroubled() {
             return !serves() && !state.equals(EndpointFact.WAITING.label());
         }

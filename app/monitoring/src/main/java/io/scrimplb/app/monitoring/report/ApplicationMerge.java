@@ -14,8 +14,9 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * Merges what several load balancers report about the same applications. Rates are added, percentiles are computed from all requests, and an
- * endpoint has the worst condition that any load balancer sees. Everything else is taken from the first load balancer. Stateless.
+ * Merges the application reports of several load balancers. Rates are summed, and percentiles are computed over all
+ * requests. For each endpoint, the worst reported condition wins. All other values come from the first report.
+ * Stateless.
  */
 final class ApplicationMerge {
     private record Reported<T>(String loadBalancer, T entry) {}
@@ -69,8 +70,8 @@ final class ApplicationMerge {
     private static List<Endpoint> mergeEndpoints(List<Reported<ApplicationEntry>> reports) {
         Map<String, List<Reported<Endpoint>>> byIdentity = new LinkedHashMap<>();
         for (Reported<ApplicationEntry> report : reports) {
-            // Append an occurrence count to each grouping key. If one load balancer reports two endpoints with the same
-            // identity, they are distinct and must not be merged.
+            // Two different endpoints in one report can have the same identity. Number them so that they are not
+            // merged.
             Map<String, Integer> occurrences = new HashMap<>();
             for (Endpoint endpoint : report.entry.endpoints()) {
                 String identity = identity(endpoint);

@@ -9,16 +9,15 @@ import java.time.format.DateTimeParseException;
 import java.util.List;
 
 /**
- * The clock difference between this load balancer and a peer that queries it. Times in a request are converted to the
- * local clock, and times in the response to the peer's clock, so that the events and series of all load balancers line
- * up.
+ * The difference between the local clock and a peer's clock. It is used to convert timestamps when answering the peer's
+ * queries, so that data from all load balancers lines up.
  *
- * @param aheadSeconds how far the local clock is ahead; negative if it is behind
+ * @param aheadSeconds local time minus the peer's time
  */
 record ClockSkew(long aheadSeconds) {
     static final ClockSkew NONE = new ClockSkew(0);
 
-    /** Smaller differences are ignored, because they are harmless and may just be network delay. */
+    /** Clock differences below this threshold are ignored. They are harmless and may just be network delay. */
     private static final Duration TOLERANCE = Duration.ofSeconds(5);
 
     /** The JSON fields that hold timestamps from a load balancer's clock. */
@@ -29,16 +28,16 @@ record ClockSkew(long aheadSeconds) {
     private static final int SECONDS_END = "2026-01-01T00:00:00".length();
 
     /**
-     * Returns the clock skew to use after a new measurement. The current value is kept unless it is off by several
-     * seconds. Otherwise, network jitter would give the same event a different timestamp in each response.
+     * Updates the skew from a new measurement. Changes of a few seconds are ignored, so that network jitter does not
+     * make event timestamps vary between responses.
      *
-     * @param own the local time in milliseconds since the epoch
-     * @param other the same moment on the peer's clock
+     * @param own the local time in epoch milliseconds
+     * @param other the peer's time at the same moment
      */
     ClockSkew next(long own, long other) {
         Duration ahead = Duration.ofMillis(own - other);
-        // Start correcting for skew when it reaches TOLERANCE, but stop only when it falls below half of that.
-        // Otherwise, a borderline skew would keep switching the correction on and off.
+        // Use hysteresis, so that a borderline skew does not toggle the correction. It turns on at TOLERANCE and turns
+        // off below TOLERANCE / 2.
         if (ahead.abs().compareTo(aheadSeconds == 0 ? TOLERANCE : TOLERANCE.dividedBy(2)) < 0) {
             return NONE;
         }

@@ -34,8 +34,8 @@ final class ClockSkewTracker {
     }
 
     /**
-     * Returns the clock skew if it should be logged now: it differs from the last logged value, and has been stable for
-     * {@code LASTS_NANOS}. Each change is returned only once.
+     * Returns the clock skew if there is a new value to log. A value must first stay stable for the {@code LASTS_NANOS}
+     * period, and is returned only once.
      */
     synchronized Optional<ClockSkew> changeToLog(long nanos) {
         if (difference.equals(logged) || nanos - sinceNanos < LASTS_NANOS) {
@@ -46,7 +46,7 @@ final class ClockSkewTracker {
     }
 
     /**
-     * Like {@link #compare}, but also logs a change in the clock skew once that change has persisted.
+     * Records a measurement and returns the current clock skew. Lasting changes in the skew are logged.
      *
      * @param name the other load balancer's name, for the log message
      */

@@ -13,8 +13,8 @@ import java.util.TreeSet;
 /**
  * Prevents an event from being streamed to the same client twice. Not thread-safe.
  *
- * <p>Comparing timestamps for equality is not enough. An event seen by several load balancers carries the earliest of
- * their timestamps, so its time can move back when another report arrives.
+ * <p>An event cannot be identified by its exact timestamp. The timestamp changes if another load balancer reports
+ * having seen the event earlier.
  */
 final class EventDeduplicator {
     private final Map<String, TreeSet<Instant>> times = new HashMap<>();

@@ -18,10 +18,7 @@ public final class EventFeed implements Feature {
 
     private static final Duration INTERVAL = Duration.ofSeconds(1);
 
-    /**
-     * How far back each poll looks, to catch events from a load balancer that was unresponsive or whose clock is
-     * behind.
-     */
+    /** How far back each poll looks. Events can arrive late if a load balancer was unresponsive or has a slow clock. */
     private static final Duration LATE = Duration.ofMinutes(1);
 
     /**

@@ -28,22 +28,24 @@ public final class EventLog {
     /**
      * Maximum number of events. A full log typically takes about 300 kB.
      *
-     * <p>When the log is full, it evicts the oldest event of the most frequent kind, so that a noisy application cannot
-     * push out the record of operator actions. For this purpose, all events of tenants count as one kind.
+     * <p>When the log is full, the oldest event of the most common kind is evicted. This keeps a noisy application from
+     * pushing out the record of operator actions. All tenant events count as one kind.
      */
     static final int CAPACITY = 1_000;
 
-    /** If the newest event is further in the future than this, the clock is assumed to have been set back. */
+    /** If the newest event is more than a minute in the future, we assume that the clock was set back. */
     private static final Duration JUMP = Duration.ofMinutes(1);
 
-    /** A clock that shows a time before this date is assumed not to have been set yet. */
+    /** The earliest believable date. Anything earlier means that the system clock is not set yet. */
     private static final Instant PLAUSIBLE = Instant.parse("2025-01-01T00:00:00Z");
 
     private record Entry(Instant time, ClusterEvent event) {
         /**
-         * Returns the group in which this event competes for space: a full log evicts from its largest group. Each
-         * event kind is a group, except that all tenants' events share the group "@", so that they cannot crowd out the
-         * operator's. A tenant's application is recognized by the {@code @} in its name.
+         * Returns the group in which this event is counted. When the log is full, an event is evicted from the largest
+         * group.
+         *
+         * <p>Events are grouped by kind. However, all tenant events share one group, so that they cannot crowd out the
+         * operator's events. Tenant applications are recognized by the at sign in their names.
          */
         String group() {
             return event.byTenant()
@@ -58,10 +60,7 @@ public final class EventLog {
     private final Clock clock;
     private final Deque<Entry> entries = new ArrayDeque<>();
 
-    /**
-     * Number of stored events per {@code Entry.group()}. When the log is full, an event of the largest group is
-     * evicted.
-     */
+    /** The number of events in each group. A full log evicts from the largest group. */
     private final Map<String, Integer> groups = new HashMap<>();
 
     private long added;
@@ -70,7 +69,7 @@ public final class EventLog {
         this.clock = clock;
     }
 
-    /** Adds an event with the current time. Timestamps are made unique, so that a client can resume after any event. */
+    /** Adds an event with the current time. Every event gets a unique timestamp, which clients can use as a cursor. */
     public synchronized void add(ClusterEvent event) {
         append(now(), event);
         added++;
@@ -198,8 +197,8 @@ public final class EventLog {
     }
 
     /**
-     * Parses an event target from the history file. Earlier versions saved only a description such as {@code
-     * application blog}, from which the other fields are then derived.
+     * Parses an event's target from the history file. Accepts both JSON and the legacy text format, such as {@code
+     * application blog}.
      */
     static ClusterEvent.Target readTarget(String saved) {
         if (saved.startsWith("{")) {

@@ -19,8 +19,8 @@ import java.util.Optional;
  */
 final class EventMerge {
     /**
-     * Identical events within this interval are combined, because load balancers notice a change at different times and
-     * their clocks may differ.
+     * Maximum time difference between two reports of the same event. Load balancers notice an event at different times,
+     * and their clocks may differ.
      */
     static final Duration SAME = Duration.ofSeconds(15);
 
@@ -29,18 +29,18 @@ final class EventMerge {
     private EventMerge() {}
 
     /**
-     * Returns {@code query} with an earlier start time, for fetching the events to merge.
+     * Returns the query with a slightly earlier start time, so that duplicates can be detected.
      *
-     * <p>Suppose that a client asks for events since 12:00:00, and two load balancers logged the same event at 11:59:59
-     * and 12:00:01. Both records are needed to recognize that the event is not new.
+     * <p>Suppose that two load balancers log the same event, at 11:59:59 and 12:00:01. A query starting at 12:00:00
+     * would see only the duplicate and mistake it for a new event.
      */
     static String from(String query) {
         return EventQuery.parse(query).shifted(SAME.negated()).text();
     }
 
     /**
-     * Returns the merged events that match a query, oldest first, each with the names of the load balancers that saw
-     * it.
+     * Merges the events that match a query, and returns them oldest first. Each merged event lists the load balancers
+     * that reported it.
      */
     static List<ObjectNode> merge(Map<String, ArrayNode> byName, String query) {
         List<Seen> all = new ArrayList<>();

@@ -24,8 +24,8 @@ public final class FleetMonitor implements Feature {
     private static final Duration INTERVAL = Duration.ofSeconds(1);
 
     /**
-     * Limits status polling to about 1 % of a core. For example, if one poll takes 50 ms because there are thousands of
-     * applications, the next follows after 5 s.
+     * The pause after a status poll, as a multiple of the poll's duration. This limits polling to about 1% of a CPU
+     * core.
      */
     private static final int PAUSE_FACTOR = 100;
 
@@ -41,10 +41,7 @@ public final class FleetMonitor implements Feature {
     private final Supplier<Set<String>> closed;
     private final Worker worker;
 
-    /**
-     * Whether this load balancer still accepts clients. Once it stops, no further uptime is recorded for its
-     * applications.
-     */
+    /** Whether this load balancer is accepting clients. Application uptime is recorded only while this is true. */
     private boolean serving = true;
 
     private boolean sampling = true;
@@ -59,9 +56,9 @@ public final class FleetMonitor implements Feature {
     private boolean changing;
 
     /**
-     * @param activity a number that changes with each request and each route change
-     * @param settled whether the initial cluster state is known. Nothing that appears before then is logged as an event
-     * @param closed the names of the applications in maintenance
+     * @param activity supplies a counter that changes on every request and route update
+     * @param settled tests whether the initial cluster state is known. Status changes are logged only from then on
+     * @param closed supplies the names of the applications in maintenance mode
      */
     public FleetMonitor(
             Supplier<Status> status,
@@ -139,8 +136,8 @@ public final class FleetMonitor implements Feature {
         last = now;
         pollNanos = System.nanoTime() - start;
         if (first) {
-            // Update the uptime statistics now instead of at the next sample. A restart counts as downtime until the
-            // first update, so waiting would overstate it.
+            // After a restart, the time until the first uptime update counts as downtime. Update now instead of waiting
+            // for the next sample.
             observe();
         }
     }

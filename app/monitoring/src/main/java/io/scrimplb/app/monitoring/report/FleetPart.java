@@ -25,14 +25,14 @@ public enum FleetPart {
      * OverviewQuery}.
      */
     OVERVIEW,
-    /** The daily usage of the application named by the argument, or of all traffic if it is empty. */
+    /** Daily usage. The argument is an application name, or empty for all traffic. */
     USAGE,
-    /** Each load balancer's host load and its number of requests in flight to each member. */
+    /** The load of the load balancer's machine, and the number of requests in flight to each member. */
     MACHINES;
 
     private final String label = name().toLowerCase(Locale.ROOT).replace('_', '-');
 
-    /** Returns the name used in peer messages and as the field name of the list in responses. */
+    /** Returns this constant's name as written in peer messages and JSON responses. */
     public String label() {
         return label;
     }

@@ -43,7 +43,7 @@ import java.util.stream.Stream;
  * Thread-safe.
  */
 public final class FleetView implements Feature {
-    /** How long to wait for the other load balancers. A page that shows all of them should load within a second. */
+    /** How long to wait for responses from other load balancers. The goal is to load a console page within a second. */
     static final Duration LIMIT = Duration.ofMillis(800);
 
     private static final long CACHE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
@@ -130,8 +130,8 @@ public final class FleetView implements Feature {
     }
 
     /**
-     * Queries all load balancers, except those suspected of being down. Returns their responses by member ID, with this
-     * load balancer's own under the empty string.
+     * Queries all load balancers that are believed to be up. Returns the responses keyed by member ID. The key of the
+     * local response is the empty string.
      */
     private Map<String, ArrayNode> askAll(FleetPart part, String argument) {
         List<String> alive = peers.view().stream()
@@ -154,11 +154,11 @@ public final class FleetView implements Feature {
     }
 
     /**
-     * Returns one part of the cluster state.
+     * Queries the cluster for one kind of data.
      *
-     * @param argument a part-specific argument, such as an application name or the time of the last known event; empty
-     *     for everything
-     * @return a shared JSON object that contains the list and must not be modified
+     * @param argument a filter whose meaning depends on {@code part}, such as an application name or a start time;
+     *     empty for no filter
+     * @return the result as a JSON object. It is cached and must not be modified
      */
     public ObjectNode read(FleetPart part, String argument) {
         CacheEntry cached = cached(part.label() + ' ' + argument);

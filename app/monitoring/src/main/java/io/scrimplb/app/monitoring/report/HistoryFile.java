@@ -22,15 +22,17 @@ import java.util.zip.GZIPOutputStream;
  */
 final class HistoryFile {
     /**
-     * The compressed size beyond which further entries are omitted. This keeps the encoded file below the 4 MB limit of
-     * a {@link SavedState}.
+     * Maximum compressed size. Entries that do not fit are omitted. After Base64 encoding, the file must still be
+     * within the 4 MB limit of {@link SavedState}.
      */
     static final int MAX_BYTES = 2_800_000;
 
     /** The average write budget, about 170 MB per day. Larger files are written less often to limit disk wear. */
     private static final int BYTES_PER_SECOND = 2_000;
 
-    /** Maximum interval between writes, regardless of the write budget. */
+    /**
+     * The maximum interval between writes. For large files, this limit takes precedence over {@code BYTES_PER_SECOND}.
+     */
     private static final Duration LONGEST_PAUSE = Duration.ofMinutes(15);
 
     private static final int FORMAT = 1;

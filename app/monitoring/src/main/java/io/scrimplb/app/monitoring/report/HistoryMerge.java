@@ -13,9 +13,8 @@ import java.util.Map;
 /** Sums the time series of several load balancers. Stateless. */
 final class HistoryMerge {
     /**
-     * A merged chart normally ends at the newest point that all load balancers have recorded. A load balancer that is
-     * more than this many points behind is not waited for. Some lag is normal, because they sample at different
-     * moments.
+     * A merged chart ends at the latest point that all load balancers have recorded. However, the chart does not wait
+     * for a load balancer that is more than two points behind.
      */
     private static final int LATE_STEPS = 2;
 
@@ -59,8 +58,8 @@ final class HistoryMerge {
     }
 
     /**
-     * Returns the time step at which the merged chart ends: the latest one that every load balancer has reached. Load
-     * balancers that are more than {@code LATE_STEPS} behind are ignored.
+     * Returns the latest time step that all load balancers have reached. The merged chart ends there. A load balancer
+     * is ignored if it lags by more than {@code LATE_STEPS}.
      */
     private static int last(List<JsonNode> parts) {
         int newest = parts.stream().mapToInt(HistoryMerge::last).max().orElse(0);
@@ -76,9 +75,9 @@ final class HistoryMerge {
     }
 
     /**
-     * Adds up {@code field} across the load balancers, and appends one total per chart point to {@code sums}.
+     * For each chart point, totals one field across all load balancers and appends the total to {@code sums}.
      *
-     * @param asCounts whether to convert per-second rates to the count for the whole time step
+     * @param asCounts true to produce counts per time step instead of rates per second
      */
     private static void sum(String field, boolean asCounts, List<JsonNode> parts, int first, ArrayNode sums) {
         for (int step = first; step < first + HistorySpan.POINTS; step++) {
@@ -103,7 +102,7 @@ final class HistoryMerge {
         }
     }
 
-    /** Returns the index of a step in a series, or -1 if the series does not contain it. */
+    /** Returns the array index of a time step in the series named {@code field}, or -1 if the step is out of range. */
     private static int index(JsonNode part, String field, int step) {
         int size = part.path(field).size();
         int index = step - (last(part) - size + 1);

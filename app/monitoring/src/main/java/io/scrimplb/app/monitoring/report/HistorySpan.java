@@ -14,7 +14,8 @@ public enum HistorySpan {
     MONTH("30d", 11_520, 30);
 
     /**
-     * Number of points per span, which equals 15 minutes in 4 s steps. This is enough for a chart on a large screen.
+     * Number of data points in each time span, enough for a chart on a large screen. For example, the 15-minute span
+     * has a point every 4 seconds.
      */
     static final int POINTS = 225;
 
@@ -45,10 +46,7 @@ public enum HistorySpan {
         return (int) (epochSecond / stepSeconds);
     }
 
-    /**
-     * Returns the number of intervals into which the {@link UsageLedger} divides this time range. For example, a day
-     * has 24 hours, and a month has 30 UTC days. Charts use shorter intervals.
-     */
+    /** Returns the number of {@link UsageLedger} intervals in this span, such as 24 for a day or 30 for a month. */
     int usageSteps() {
         return usageSteps;
     }

@@ -14,24 +14,26 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
-/** Reports the load of this load balancer's host and its number of requests in flight to each member. Thread-safe. */
+/**
+ * Reports this load balancer's CPU and memory use, and how many requests it has in flight to each member. Thread-safe.
+ */
 public final class HostReport {
     /**
      * @param id the load balancer's member ID; empty before it has joined
      * @param cpu the host's CPU utilization, from 0 to 1
      * @param memory the host's memory utilization, from 0 to 1
-     * @param inFlight the number of requests and connections in flight, keyed by the handle of the member serving them
+     * @param inFlight the number of active requests and connections to each member, keyed by member handle
      */
     public record Entry(
             String version, String id, Optional<Double> cpu, Optional<Double> memory, Map<String, Integer> inFlight) {}
 
     /**
-     * Maximum period over which CPU load is averaged. The load is normally averaged since the previous report. If that
-     * report is older than this, a short new measurement is taken instead.
+     * Maximum period over which CPU load is averaged. If the previous report is older than this, the load is measured
+     * afresh.
      */
     private static final long STALE_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-    /** How long to measure the CPU load when there is no recent measurement to continue from. */
+    /** Duration of a fresh CPU load measurement, taken when the previous measurement is missing or too old. */
     private static final long MEASURING_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private @Nullable HostLoadMeter meter;

@@ -7,12 +7,12 @@ import java.util.Optional;
 /** Learns an application's typical latency in order to detect slow requests. Not thread-safe. */
 final class LatencyBaseline {
     /**
-     * Each time this many samples (15 minutes) have been added, all counts in the latency baseline are halved. Old
-     * latencies thus fade out, but slowly enough that a brief slowdown does not become the new normal.
+     * The half-life of the baseline, as a number of samples. It equals 15 minutes, so a brief slowdown barely changes
+     * the baseline.
      */
     private static final int HALF_LIFE = HistorySpan.POINTS;
 
-    /** A request is slow if its latency exceeds the 95th percentile by this factor. */
+    /** A request is slow if its latency is more than three times the usual 95th percentile. */
     private static final double FACTOR = 3;
 
     private static final double MOST = 0.95;
@@ -21,8 +21,8 @@ final class LatencyBaseline {
     private static final double HALF = 0.5;
 
     /**
-     * Minimum number of recorded latencies before the baseline is trusted. This takes only about 100 requests, because
-     * sampling windows overlap and record each request about ten times.
+     * Minimum number of measurements for a reliable baseline. About 100 requests are enough, because overlapping
+     * sampling windows count each request about ten times.
      */
     private static final int ENOUGH = 1_000;
 
@@ -60,10 +60,10 @@ final class LatencyBaseline {
     }
 
     /**
-     * Returns a short description if the median latency of the latest sample is far above the usual median.
+     * Returns a short message if the current median latency is far above the usual median.
      *
-     * <p>The 95th percentile would not work here. Slow requests also feed the baseline and would raise its 95th
-     * percentile within minutes, making an ongoing slowdown look normal.
+     * <p>We compare medians because the baseline keeps learning during a slowdown. Its 95th percentile would rise
+     * within minutes and hide the problem.
      */
     Optional<String> slowness() {
         double now = last.percentile(HALF);

@@ -3,12 +3,10 @@ package io.scrimplb.app.monitoring.report;
 import io.scrimplb.proxy.telemetry.LatencyDistribution;
 
 /**
- * Compresses a latency histogram to {@link #BYTES} bytes, so that one can be stored for every chart point. Each byte
- * stands for a fixed percentile, such as the median, and holds the number of the histogram bucket in which it falls.
- * The percentiles shown to users are all stored, so they lose no precision.
+ * Compresses a latency histogram into a "sketch" that is small enough to store for every chart point. A sketch keeps
+ * only a few percentiles, including all that users see. Each percentile is stored as a one-byte bucket number.
  *
- * <p>Merging the sketches of several load balancers is approximate. For example, the merged 95th percentile may really
- * be the 90th.
+ * <p>Merging sketches gives approximate results. For example, the merged 95th percentile may really be the 90th.
  */
 final class LatencySketch {
     /** The stored percentiles in thousandths, in ascending order. */

@@ -45,10 +45,7 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Reports this load balancer's state as entries that can be merged with the entries of other load balancers. Entries
- * are computed on demand. Thread-safe.
- */
+/** Produces this load balancer's contribution to cluster-wide reports, on demand. Thread-safe. */
 public final class LocalReport {
     private static final double MILLIS_PER_SECOND = 1e3;
     /** Maximum number of domains per application in the application list, because some applications have thousands. */
@@ -109,8 +106,8 @@ public final class LocalReport {
     private final RequestSampler sampler;
 
     /**
-     * @param reasons see {@link EndpointProblems#reasons}
-     * @param seeds empty before the seed source is open
+     * @param reasons supplies the reasons why endpoints are failing; see {@link EndpointProblems#reasons}
+     * @param seeds supplies the status of the seed source, which is empty until the source is open
      */
     public LocalReport(
             Supplier<Status> status,
@@ -154,8 +151,7 @@ public final class LocalReport {
         List<ApplicationStatus> shown = of.applications().stream()
                 .filter(application -> wanted.test(application.name()))
                 .toList();
-        // Look up why endpoints are failing only if at least one is not serving, because the lookup scans all
-        // endpoints.
+        // Looking up failure reasons is expensive, so skip it when all endpoints are serving.
         boolean fit = shown.stream()
                 .flatMap(application -> application.endpoints().stream())
                 .allMatch(EndpointStatus::serves);
@@ -278,7 +274,10 @@ public final class LocalReport {
                 .map(request -> entry(request, endpoints, query));
     }
 
-    /** Returns the endpoints of the requests' applications. The key is the application's name, a space, and the address. */
+    /**
+     * Returns the endpoints of all applications that appear in {@code requests}. Keys have the form {@code "application
+     * address"}.
+     */
     private Map<String, EndpointStatus> endpointsOf(List<SampledRequest> requests) {
         Set<@Nullable String> names = new HashSet<>();
         requests.forEach(request -> names.add(request.application()));
@@ -302,7 +301,7 @@ public final class LocalReport {
     /**
      * Converts a sampled request to its API form.
      *
-     * @param log the query if the entry is for {@code /api/v1/log}, which includes additional fields; otherwise null
+     * @param log the query, if the entry is for {@code /api/v1/log}; otherwise null. A query enables extra fields
      */
     private static RequestEntry entry(
             SampledRequest request, Map<String, EndpointStatus> endpoints, @Nullable LogQuery log) {

@@ -42,7 +42,7 @@ public final class Overview {
     private final Supplier<SharedConfig> shared;
     private final Supplier<String> https;
 
-    /** @param https {@code acme}, {@code files} or {@code off} */
+    /** @param https supplies the source of HTTPS certificates: "acme", "files" or "off" */
     public Overview(FleetView fleet, Supplier<ProxySpec> spec, Supplier<SharedConfig> shared, Supplier<String> https) {
         this.fleet = fleet;
         this.spec = spec;
@@ -138,8 +138,8 @@ public final class Overview {
     }
 
     /**
-     * Returns a sort key for an application's severity. Only its first problem is examined, because errors are listed
-     * first.
+     * Returns 0 if an application has errors, 1 if it has only lesser problems, and 2 if it has none. The list must be
+     * sorted with errors first.
      */
     private static int rank(@Nullable List<ProblemEntry> problems) {
         return problems == null ? 2 : problems.get(0).isError() ? 0 : 1;

@@ -18,7 +18,7 @@ import java.util.stream.Stream;
 /** Merges the problems that several load balancers report. Stateless. */
 final class ProblemMerge {
     /**
-     * A problem as load balancers send it to each other.
+     * The format in which load balancers exchange problems.
      *
      * @param identity a hash of {@link Problem#identity}
      */
@@ -32,11 +32,10 @@ final class ProblemMerge {
     private ProblemMerge() {}
 
     /**
-     * Returns the problems of all load balancers without duplicates, errors first and then oldest first. If several
-     * load balancers report a problem, the text from the alphabetically first one is used, so that the result is the
-     * same on every load balancer.
+     * Merges the problem lists of all load balancers, sorted by severity and then oldest first. Duplicates are
+     * combined. To keep the result deterministic, the text comes from the load balancer whose name sorts first.
      *
-     * @param responses lists of {@link Identified}, keyed by load balancer name
+     * @param responses each load balancer's list of {@link Identified} entries, keyed by its name
      * @param unanswered the host names of the load balancers that have not sent their lists
      */
     static Stream<ProblemEntry> merge(Map<String, ArrayNode> responses, List<String> unanswered) {

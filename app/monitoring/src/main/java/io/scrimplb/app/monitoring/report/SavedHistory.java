@@ -17,17 +17,14 @@ import org.slf4j.LoggerFactory;
 /**
  * Persists usage, charts and events across restarts. Thread-safe.
  *
- * <p>When a new process replaces this one, the old process saves the history but keeps serving its clients. On exit,
- * the old process writes the usage since that save to a separate file. The new process merges that file and deletes it.
+ * <p>During a process handover, the old process keeps serving clients after it has saved the history. It writes this
+ * additional usage to a separate file on exit. The new process imports and deletes that file.
  */
 public final class SavedHistory {
-    /** Interval between saves, and thus the most history that a crash can lose. Large files are saved less often. */
+    /** Interval between saves. Large files are saved less often. A crash loses the history since the last save. */
     static final Duration PAUSE = Duration.ofMinutes(3);
 
-    /**
-     * Minimum interval between saves of the event log. If the last save is older than this, a new event is saved within
-     * seconds.
-     */
+    /** Minimum interval between saves of the event log. */
     private static final Duration EVENT_PAUSE = Duration.ofMinutes(1);
 
     private static final String REMAINDERS = "history-remainders";
@@ -165,9 +162,10 @@ public final class SavedHistory {
     }
 
     /**
-     * Adds traffic that a replaced process served while finishing its last connections. That process writes the counts
-     * to a file when it exits. Each file is deleted before its counts are added, so they cannot be added twice. Returns
-     * whether any file was merged.
+     * Imports the final traffic counts of earlier processes. After a handover, the old process writes these counts to a
+     * file when it exits. Each file is deleted before its counts are added, to avoid double counting.
+     *
+     * @return whether any file was imported
      */
     private boolean takeRemainders() {
         String[] names = remainders.path().toFile().list((directory, name) -> name.endsWith(REMAINDER));

@@ -31,8 +31,8 @@ import java.util.stream.Stream;
 /** Finds out what has changed between two snapshots of the status, and returns it as events. Stateless. */
 final class StatusChanges {
     /**
-     * Endpoint states that are not logged as endpoint events. Some change too often, and the others already cause an
-     * event about the member or the application version.
+     * Endpoint states that get no event of their own. They either change too often or are covered by member and rollout
+     * events.
      */
     private static final Set<EndpointFact> REPORTED_ELSEWHERE = Set.of(
             EndpointFact.SUSPECTED,
@@ -62,8 +62,8 @@ final class StatusChanges {
     }
 
     /**
-     * Flags the events about tenants' backends, so that the event log can keep them from crowding out other events. A
-     * backend whose permissions are not known yet is assumed to be a tenant's.
+     * Flags events that concern tenants' backends. The event log limits flagged events, so that tenants cannot flood
+     * it. Backends with unknown permissions count as tenants.
      */
     private void markTenants() {
         if (events.isEmpty()) {
@@ -294,10 +294,8 @@ final class StatusChanges {
     }
 
     /**
-     * Returns whether a more specific event already covers this problem, making a generic problem event unnecessary.
-     *
-     * <p>For example, when an application goes down because its endpoints fail, the endpoint events cover it. When it
-     * is down because it was rejected, no other event does.
+     * Returns whether this problem is reported by a specific event, and so needs no generic problem event. For example,
+     * failing endpoints have their own events, but a rejected application does not.
      */
     private static boolean hasOwnEvent(Problem problem) {
         return switch (problem.state()) {

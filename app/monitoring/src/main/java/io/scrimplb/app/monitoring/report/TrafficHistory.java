@@ -23,17 +23,18 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Records this load balancer's traffic over the last 30 days, in total and per application, by sampling the counters
- * every 4 seconds. The {@link UsageLedger} keeps counts for all applications. Charts need more memory, so they are
- * limited to a few hundred applications and start with an application's first request. Thread-safe.
+ * Keeps 30 days of this load balancer's traffic history, in total and per application. The counters are sampled every 4
+ * seconds. Thread-safe.
+ *
+ * <p>Every application has totals in the {@link UsageLedger}. Only a few hundred applications have charts, which need
+ * more memory. Charts are allocated on an application's first request.
  */
 public final class TrafficHistory {
     static final String REQUESTS = "requests-per-second";
     static final String LATENCIES = "latencies";
 
     /**
-     * The JSON field that tells when a chart series ends. Its value is the time of the last point, counted in time
-     * steps since the epoch.
+     * The name of the JSON field that holds the time of a chart's last point. The unit is chart steps since the epoch.
      */
     static final String LAST = "last";
 
@@ -47,17 +48,20 @@ public final class TrafficHistory {
     private static final int STEP_SECONDS = HistorySpan.QUARTER.stepSeconds();
 
     /**
-     * Once an application has been idle for this many samples (15 minutes), its charts may be dropped to make room for
-     * those of another application.
+     * The number of samples in 15 minutes. If an application has been idle that long, its charts may be evicted to make
+     * room.
      */
     private static final int IDLE_SAMPLES = HistorySpan.POINTS;
 
-    /** Once an application has been idle for this many samples (30 days), its charts show nothing and are discarded. */
+    /**
+     * The number of samples in 30 days. If an application has been idle that long, its charts are empty and can be
+     * discarded.
+     */
     private static final int EXPIRED_SAMPLES = HistorySpan.POINTS * HistorySpan.MONTH.stepSeconds() / STEP_SECONDS;
 
     /**
-     * Maximum number of missed chart points to fill in when a traffic sample is taken late. The sample's traffic is
-     * spread evenly over the current point and the missed ones.
+     * How many missing chart points may be filled in. Points go missing when a sample is late. The late sample's
+     * traffic is then spread evenly over the elapsed time.
      */
     private static final int MAX_MISSED = 2;
 
@@ -100,8 +104,8 @@ public final class TrafficHistory {
     private final Map<String, History> applications = new HashMap<>();
 
     /**
-     * Each application's traffic that is already counted in the {@code UsageLedger}, and will be added to the charts
-     * with the next sample.
+     * The traffic to add to the charts with the next sample, by application. The {@code UsageLedger} has already
+     * counted this traffic.
      */
     private final Map<String, Usage> uncharted = new HashMap<>();
 
@@ -146,8 +150,8 @@ public final class TrafficHistory {
     /** Returns each application's usage since the last call, with the sum under the key {@link UsageLedger#TOTAL}. */
     synchronized Map<String, Usage> takeServed() {
         Map<String, Usage> served = meter.take();
-        // Count the web console's bytes, because traffic costs money. Do not count its requests, because its polling
-        // would dominate the statistics of a quiet site.
+        // For the web console, count bytes but not requests. The bytes may be billed, but the console's polling would
+        // distort the request statistics.
         served.computeIfPresent(
                 RoutingHints.CONSOLE_UPSTREAM,
                 (name, usage) -> new Usage(0, 0, usage.bytesIn(), usage.bytesOut(), 0, 0));
@@ -158,8 +162,9 @@ public final class TrafficHistory {
     }
 
     /**
-     * Adds each application's request and byte counts to the history. The counts come from {@link #takeServed}, either
-     * in this process or in the process that it replaced.
+     * Adds each application's request and byte counts to the history.
+     *
+     * @param served a result of {@link #takeServed}, which may come from the previous process after a handover
      */
     synchronized void add(Map<String, Usage> served) {
         ledger.add(served, clock.millis());
@@ -219,9 +224,11 @@ public final class TrafficHistory {
     }
 
     /**
-     * Creates charts for applications that have traffic but no charts yet. The number of charts is limited, so this may
-     * evict those of an idle application. The operator's applications have priority: they can evict even a busy tenant
-     * application, and are never evicted for one.
+     * Creates charts for newly active applications. If there are too many charts, the charts of idle applications may
+     * be evicted.
+     *
+     * <p>The operator has priority. Even a busy tenant may lose its charts to the operator, but the operator never
+     * loses charts to a tenant.
      */
     private void admit() {
         applications.values().removeIf(history -> history.idleSamples > EXPIRED_SAMPLES);

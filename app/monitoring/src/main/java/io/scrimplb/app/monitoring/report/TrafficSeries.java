@@ -11,9 +11,8 @@ import java.util.Base64;
 import java.util.List;
 
 /**
- * The data of one traffic chart for an application or load balancer. The {@link HistorySpan} is divided into equal time
- * steps, and a ring buffer holds one point per step. Each point is the mean of the samples taken during its step. Not
- * thread-safe.
+ * The data points of one traffic chart, stored in a ring buffer. The chart's {@link HistorySpan} is divided into equal
+ * steps, and each point is the average over one step. Not thread-safe.
  */
 final class TrafficSeries {
     /** The names of the values in each point, in the order that {@link #add} expects. */
@@ -30,8 +29,8 @@ final class TrafficSeries {
             + 48;
 
     /**
-     * The JSON field that lists, for each time step, how many seconds were actually sampled. This is less than the full
-     * length for the first step and for the step still in progress.
+     * The JSON field that lists the number of sampled seconds in each time step. The first step and the current step
+     * are only partly sampled.
      */
     static final String OBSERVED = "observed-seconds";
 
@@ -39,7 +38,7 @@ final class TrafficSeries {
 
     private final HistorySpan span;
 
-    /** For each slot of the ring buffer, the number of the time step whose data it holds. */
+    /** Records which time step is stored in each slot of the ring buffer. */
     private final int[] steps = new int[HistorySpan.POINTS];
 
     private final short[] samples = new short[HistorySpan.POINTS];
@@ -142,9 +141,8 @@ final class TrafficSeries {
             means[i] = in.readFloat();
         }
         in.readFully(sketches);
-        // The newest point's latency histogram was not saved, so approximate it from the saved percentiles. Live
-        // sampling counts each request about ten times, so aim for a total count of 10 * requests. addTo() adds 1,000
-        // per unit of weight, hence the division by 100.
+        // Rebuild the newest point's latency histogram from the saved percentiles. We need about 10 samples per
+        // request, and addTo() generates 1,000 samples per unit of weight. So the weight is requests / 100.
         double requests = (double) means[slot(current) * FIELDS.size()]
                 * samples[slot(current)]
                 * HistorySpan.QUARTER.stepSeconds();

@@ -6,14 +6,15 @@ import io.scrimplb.proxy.telemetry.ApplicationCounters;
 /**
  * Exact traffic counts and availability of an application over a period.
  *
- * @param upSeconds the time during which the application had a usable endpoint
- * @param downSeconds the time during which it had none, or the only load balancer was not running
+ * @param upSeconds the time with at least one usable endpoint
+ * @param downSeconds the time without a usable endpoint. If there is only one load balancer, its own downtime is
+ *     included
  */
 record Usage(long requests, long errors, long bytesIn, long bytesOut, long upSeconds, long downSeconds) {
     static final Usage NONE = new Usage(0, 0, 0, 0, 0, 0);
     static final int FIELDS = 6;
 
-    /** The resolution of the availability figure, which is enough to show one second of downtime in a week. */
+    /** Availability is reported in millionths, precise enough to show one second of downtime per week. */
     private static final long AVAILABILITY_PRECISION = 1_000_000;
 
     static Usage of(ApplicationCounters counters) {

@@ -28,10 +28,7 @@ import org.jspecify.annotations.Nullable;
  * with the monotonic clock, so that changing the system time does not distort it.
  */
 final class UsageLedger {
-    /**
-     * The pseudo application name under which the total traffic is recorded. The availability recorded under this name
-     * is the mean over all applications.
-     */
+    /** The name of the account that covers all applications. It holds their total traffic and mean availability. */
     static final String TOTAL = "";
 
     /**
@@ -41,14 +38,13 @@ final class UsageLedger {
     static final int MAX_ACCOUNTS = 20_000;
 
     /**
-     * Usage is recorded for at most one application per this many bytes of heap. That is ample, because serving an
-     * application takes more heap than this.
+     * The ledger tracks at most one application per 20 kB of heap. This is ample, because serving an application takes
+     * more memory than that.
      */
     private static final int HEAP_BYTES_PER_ACCOUNT = 20_000;
 
     /**
-     * Uptime is normally updated every few seconds. After a gap longer than this, the process is assumed to have been
-     * frozen, so the gap does not count as uptime.
+     * The longest gap between two updates that still counts as uptime. A longer gap means that the process was frozen.
      */
     private static final long STALL_SECONDS = 60;
 
@@ -59,14 +55,14 @@ final class UsageLedger {
     private static final List<HistorySpan> SPANS = List.of(HistorySpan.values());
 
     /**
-     * Stands in for an application's tenant until that is known. Traffic can be recorded before the first status poll
-     * reveals whom the application belongs to.
+     * Placeholder for a tenant that is not known yet. An application's traffic can be recorded before the first status
+     * poll identifies its tenant.
      */
     private static final String UNKNOWN_TENANT = "?";
 
     /**
-     * Endpoint states that do not count as downtime, because the proxy still sends requests to such an endpoint if it
-     * has no better one.
+     * Endpoint states that do not count as downtime. An endpoint in these states still receives requests when no better
+     * endpoint is available.
      */
     private static final Set<EndpointFact> DOUBTS =
             Set.of(EndpointFact.UNCHECKED, EndpointFact.SUSPECTED, EndpointFact.LEAVING);
@@ -101,9 +97,7 @@ final class UsageLedger {
     private final UsageSeries unpacked = new UsageSeries();
     private Map<String, Account> accounts = new HashMap<>();
 
-    /**
-     * The time under which the pending usage in {@code Account.open} will be recorded, in milliseconds since the epoch.
-     */
+    /** The time under which the pending usage ({@code Account.open}) will be recorded, in epoch milliseconds. */
     private long openMillis;
 
     /** When uptime and downtime were last updated, in milliseconds since the epoch; 0 for never. */
@@ -112,14 +106,14 @@ final class UsageLedger {
     private @Nullable Long observedNanos;
 
     /**
-     * Whether this was the only load balancer when uptime was last updated. If so, any time during which it was not
-     * running counts as downtime for the applications.
+     * Whether this load balancer had no peers at the last uptime update. Without peers, an outage of this load balancer
+     * counts as downtime for the applications.
      */
     private boolean alone;
 
     /**
-     * The start of the downtime that was recorded for the last restart, in milliseconds since the epoch. It is kept so
-     * that the downtime can be corrected if the clock turns out to have been wrong.
+     * The start of the last restart's downtime, in epoch milliseconds. Kept so that the downtime can be corrected after
+     * a clock adjustment.
      */
     private long outageFrom;
 
@@ -134,7 +128,11 @@ final class UsageLedger {
         return (int) Math.min(MAX_ACCOUNTS, heapBytes / HEAP_BYTES_PER_ACCOUNT);
     }
 
-    /** Records traffic. The keys of {@code served} are application names, plus {@link #TOTAL} for the sum. */
+    /**
+     * Records traffic.
+     *
+     * @param served the usage by application name. The overall usage has the key {@link #TOTAL}
+     */
     synchronized void add(Map<String, Usage> served, long nowMillis) {
         moveTo(nowMillis);
         served.forEach((name, usage) -> {
@@ -194,8 +192,8 @@ final class UsageLedger {
         for (Account account : accounts.values()) {
             if (account != total && !present.contains(account)) {
                 account.absentSeconds += seconds;
-                // An application that was down when it disappeared keeps accumulating downtime. Otherwise, assume that
-                // it was removed on purpose, and stop counting its availability.
+                // The application has disappeared. If it was already down, keep counting downtime. If it was up, assume
+                // a deliberate removal and stop measuring availability.
                 account.state = account.state == State.DOWN ? State.DOWN : State.UNCOUNTED;
             }
             if (account.state != State.UNCOUNTED) {
@@ -232,8 +230,8 @@ final class UsageLedger {
             outageEndNanos = nowNanos;
             outage(outageFrom, outageTo, 1);
         } else if (outageTo > Math.max(outageFrom, nowMillis + STALL_SECONDS * MILLIS)) {
-            // Correct the downtime recorded for the last restart. The clock was ahead at startup and has since been set
-            // back, so too much downtime was recorded.
+            // The clock was fast at startup and has since been corrected. Subtract the excess downtime that was
+            // recorded for the restart.
             long end = Math.max(outageFrom, nowMillis - TimeUnit.NANOSECONDS.toMillis(nowNanos - outageEndNanos));
             outage(end, outageTo, -1);
             outageTo = end;
@@ -245,9 +243,9 @@ final class UsageLedger {
     }
 
     /**
-     * Records a period in which this load balancer was not running as downtime of its applications.
+     * Adds an outage of this load balancer to the downtime of its applications.
      *
-     * @param sign 1 to add the downtime, or -1 to take back downtime that was added earlier
+     * @param sign 1 to add the downtime, or -1 to undo an earlier addition
      */
     private void outage(long fromMillis, long toMillis, int sign) {
         int affected = 0;
@@ -277,9 +275,7 @@ final class UsageLedger {
         }
     }
 
-    /**
-     * Records that the previous process has been serving until now, so that the restart does not count as an outage.
-     */
+    /** Records that this process started through a handover, so the restart caused no downtime. */
     synchronized void takesOver() {
         alone = false;
     }
@@ -291,9 +287,14 @@ final class UsageLedger {
     }
 
     /**
-     * Returns the application names, ordered by whose usage to keep when space runs out. The operator's applications
-     * come before those of tenants. Within each group, existing applications come before removed ones. After that,
-     * tenants with fewer applications come first.
+     * Returns the application names, most important first. When space runs out, the least important applications lose
+     * their usage records. The sort criteria are:
+     *
+     * <ol>
+     * <li>The operator's applications before tenants' applications.
+     * <li>Existing applications before removed applications.
+     * <li>Tenants with few applications before tenants with many.
+     * </ol>
      */
     private List<String> byImportance() {
         Map<String, Integer> counts = new HashMap<>();
@@ -315,7 +316,10 @@ final class UsageLedger {
         return account != null && account.tenant.isEmpty();
     }
 
-    /** Returns the usage in each step of a span up to now, oldest first. Steps without data are null. */
+    /**
+     * Returns an application's recent usage, with one element per time interval (such as an hour or a day), oldest
+     * first. An element is null if the interval has no data.
+     */
     synchronized List<@Nullable Usage> read(String name, HistorySpan span, long nowMillis) {
         Account account = accounts.get(name);
         unpacked.unpack(account == null ? UsageSeries.EMPTY : account.series[span.ordinal()]);

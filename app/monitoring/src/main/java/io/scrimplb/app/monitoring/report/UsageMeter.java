@@ -11,8 +11,8 @@ import java.util.Set;
 /** Computes each application's usage since the previous reading of the traffic counters. Not thread-safe. */
 final class UsageMeter {
     /**
-     * A removed application may still have open connections, so its traffic counters continue to be read. They are
-     * dropped once they have not changed for this many readings, which is one hour.
+     * How long a removed application's counters are kept after their last change. The unit is readings, and the value
+     * equals one hour. The counters are kept because the application may still have open connections.
      */
     private static final int LINGER_READINGS = 900;
 

@@ -22,16 +22,16 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds this load balancer's responses for {@link FleetPart#OVERVIEW} and {@link FleetPart#USAGE}, and merges the
- * responses of all load balancers by summing each step. Thread-safe.
+ * Builds this load balancer's {@link FleetPart#OVERVIEW} and {@link FleetPart#USAGE} reports. Also merges the reports
+ * of all load balancers, by adding up the figures for each time interval. Thread-safe.
  */
 final class UsageReports {
     /** Maximum number of endpoints per application in an application list. */
     static final int MAX_ENDPOINTS = 10;
 
     /**
-     * The JSON field in which load balancers send each other their {@link Usage} figures. It has one element per time
-     * interval, which is null if there is no data. API clients never see it.
+     * The JSON field in which load balancers exchange {@link Usage} figures. The value is an array with one element per
+     * time interval, and null marks an interval without data. The field is not exposed to API clients.
      */
     private static final String STEPS = "steps";
 
@@ -137,10 +137,7 @@ final class UsageReports {
                 .map(Instant::toString);
     }
 
-    /**
-     * @param list receives an entry with {@code totals} and {@code changed}, followed by the applications sorted by
-     *     name
-     */
+    /** @param list receives the result: one summary entry, and then the applications sorted by name */
     static void mergeOverview(OverviewQuery query, Map<String, ArrayNode> byName, ArrayNode list) {
         List<JsonNode> summaries = new ArrayList<>();
         Map<String, List<JsonNode>> reports = new HashMap<>();

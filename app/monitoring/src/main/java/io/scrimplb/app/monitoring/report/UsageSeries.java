@@ -4,12 +4,12 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A reusable buffer for reading and updating an application's usage history, which is otherwise kept packed in a byte
- * array. The history has one {@link Usage} for each time step of a {@link HistorySpan}. Packed, an idle step takes
- * about 4 bytes and a busy one 20. Not thread-safe.
+ * A reusable buffer for editing an application's usage history. Not thread-safe.
  *
- * <p>Each step is stored with its number, counted from the epoch. Unlike in a ring buffer, a jump of the system clock
- * therefore overwrites nothing.
+ * <p>A history has one {@link Usage} per time step. Histories are stored as byte arrays (about 4 to 20 bytes per step)
+ * and are unpacked into this buffer when needed.
+ *
+ * <p>Steps are keyed by absolute time, so a jump of the system clock does not overwrite other steps.
  */
 final class UsageSeries {
     static final byte[] EMPTY = {};
@@ -21,8 +21,8 @@ final class UsageSeries {
     private static final int MAX_STEPS = 64;
 
     /**
-     * Number of extra time steps to keep. If the system clock is briefly wrong, the bogus steps use this room instead
-     * of evicting valid history.
+     * Extra capacity, in time steps. If the system clock is briefly wrong, the misdated steps fit in without evicting
+     * valid history.
      */
     private static final int SPARE_STEPS = 2;
 
@@ -129,10 +129,10 @@ final class UsageSeries {
     }
 
     /**
-     * Adds usage to the current time step. Starting a new step evicts at most two old steps, even if all stored steps
-     * appear to have expired. A system clock that is temporarily wrong therefore destroys little history.
+     * Adds usage to the current time step, and evicts up to two old steps when a new step begins. Evicting slowly keeps
+     * a wrong system clock from erasing the whole history.
      *
-     * @param length the number of steps in the span
+     * @param length the number of steps to retain
      */
     UsageSeries advance(long step, Usage usage, int length) {
         if (indexOf(step) < 0) {

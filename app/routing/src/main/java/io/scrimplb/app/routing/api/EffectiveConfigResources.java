@@ -46,15 +46,20 @@ public final class EffectiveConfigResources {
     public record Definition(String name, List<String> routes, List<String> targets, List<Place> definedIn) {}
 
     /**
-     * @param place names the file, container, document or lease that defines the application. For a definition on
-     *     another machine, it names both the machine and the file or container
+     * Where an application is defined.
+     *
+     * @param place the name of the file, container, document or lease. A remote location also includes the machine's
+     *     name
      */
     public record Place(Kind kind, String place) {
         /**
          * The kind of source that defines an application. It tells an API client where the definition can be edited.
          */
         public enum Kind {
-            /** Defined by the responding process or in its configuration file. */
+            /**
+             * The definition is local to the process that answers the API request, for example in its configuration
+             * file.
+             */
             LOCAL,
             DOCUMENT,
             MACHINE,
@@ -88,8 +93,8 @@ public final class EffectiveConfigResources {
 
     /**
      * @param loaded the configuration from the file, the environment and the flags
-     * @param shared the configuration that operators have set through the admin API
-     * @param own returns where the named application of this process is defined
+     * @param shared the configuration set through the admin API
+     * @param own takes the name of a local application and returns the location of its definition
      */
     public static List<Resource> of(
             Supplier<LoadedConfig> loaded,
@@ -242,8 +247,8 @@ public final class EffectiveConfigResources {
     }
 
     /**
-     * Returns the name to show for a member's machine. Only the names of the operator's machines are shortened. A
-     * tenant can choose any name, so its name is shown in full.
+     * Returns a machine's display name. The name is shortened if the machine belongs to the operator. Names chosen by
+     * tenants are untrusted and are shown in full.
      */
     private static String machineName(MemberStatus member) {
         return isOperator(member) ? ClusterIdentity.displayName(member.host()) : member.host();

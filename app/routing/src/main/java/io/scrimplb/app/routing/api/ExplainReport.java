@@ -18,10 +18,10 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /**
- * The response of {@code /api/v1/explain}. {@link Explanation} describes the meaning of its parts.
+ * The response of {@code /api/v1/explain}. See {@link Explanation} for the meaning of the fields.
  *
- * @param served whether the last request reaches an application
- * @param requests the request that was asked about, followed by the requests to which the client is redirected
+ * @param served whether the client reaches an application after any redirects
+ * @param requests the original request, followed by one request per redirect
  */
 public record ExplainReport(boolean served, List<Request> requests, List<String> advice) {
     private static final double THOUSAND = 1000;
@@ -88,7 +88,11 @@ public record ExplainReport(boolean served, List<Request> requests, List<String>
         }
     }
 
-    /** Describes how the load balancer would choose among the endpoints of the application {@code name}. */
+    /**
+     * Describes how an endpoint would be chosen.
+     *
+     * @param name the application's name
+     */
     public record Balancing(String name, String balance, String choice, int waiting, List<Endpoint> endpoints) {
         static Balancing of(UpstreamStep step, UnaryOperator<String> labels) {
             List<Endpoint> endpoints = step.endpoints().stream()
@@ -99,9 +103,10 @@ public record ExplainReport(boolean served, List<Request> requests, List<String>
     }
 
     /**
-     * @param target the directory or socket served at the address, or the address itself if there is neither
-     * @param rating the value by which the policy compares endpoints, keyed by the name of the metric; at most one
-     *     entry
+     * An endpoint as the balancing policy sees it.
+     *
+     * @param target the display name: a directory, a socket or the address
+     * @param rating the name and value of the metric that the policy compares; at most one entry
      * @param share the fraction of requests that the endpoint receives, from 0 to 1
      */
     public record Endpoint(

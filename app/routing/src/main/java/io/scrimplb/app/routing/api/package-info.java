@@ -1,4 +1,4 @@
-/** The resources of the admin API for the status, announcements, roll-outs and {@code scrimp explain}. */
+/** Admin API resources for status, announcements, rollouts and {@code scrimp explain}. */
 @NullMarked
 package io.scrimplb.app.routing.api;
 

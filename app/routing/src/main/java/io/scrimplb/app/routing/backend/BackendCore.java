@@ -105,7 +105,10 @@ public final class BackendCore {
         leaving.last(Features.OTHERS, cluster);
     }
 
-    /** Adds features. They open in the order in which they are added, after the cluster and before the admin address. */
+    /**
+     * Adds features. At startup, the cluster membership is opened first, then the added features in order, and finally
+     * the admin server.
+     */
     public void add(Feature... features) {
         opening.last(features);
     }
@@ -173,7 +176,7 @@ public final class BackendCore {
     }
 
     /**
-     * Returns the feature that joins and leaves the cluster. Modules can position their own features relative to it in
+     * Returns the cluster membership feature. Modules need it to schedule their own features before or after it. See
      * {@link #starting} and {@link #leaving}.
      */
     public BackendMembership cluster() {
@@ -195,16 +198,16 @@ public final class BackendCore {
     }
 
     /**
-     * Returns the order in which {@link Feature#leave} is called. Unlisted features are treated as in {@link
-     * #starting}.
+     * Returns the order in which {@link Feature#leave} is called. Features that are not listed take the position of
+     * {@code Features.OTHERS}.
      */
     public FeatureOrder leaving() {
         return leaving;
     }
 
     /**
-     * Returns the data sources for the admin server. Its readiness check reports only the first unmet condition,
-     * because the later ones are consequences of the first.
+     * Returns the data sources for the admin server. The readiness check reports only the first failure, since later
+     * failures are just consequences.
      */
     private AdminSources adminSources() {
         return new AdminSources(

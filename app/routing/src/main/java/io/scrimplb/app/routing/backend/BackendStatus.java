@@ -126,9 +126,7 @@ final class BackendStatus implements MembershipEvents {
         return members;
     }
 
-    /**
-     * Returns the rights granted by a member's certificate, or null for other backends, whose rights are unknown here.
-     */
+    /** Returns a member's rights, or null if unknown. A backend does not know the rights of other backends. */
     private @Nullable Claims claims(Member member, boolean self) {
         if (self) {
             return own;
@@ -147,8 +145,8 @@ final class BackendStatus implements MembershipEvents {
         if (application.protocol().takesWholePort()) {
             routes.add(Route.wholePort(port, !application.protocol().usesTcp()));
         } else {
-            // Use HTTP routes even for TLS passthrough, so that the status shows the domains and paths exactly as
-            // announced.
+            // The status should show the domains and paths exactly as announced. HTTP routes preserve both, so use that
+            // route kind even for TLS passthrough.
             domains.forEach(domain ->
                     application.paths().forEach(path -> routes.add(new Route(Route.Kind.HTTP, port, domain, path))));
         }

@@ -7,8 +7,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Forwards to an access log that is set later, because the proxy is created before the feature that writes the log.
- * Thread-safe.
+ * A placeholder that lets the proxy be created before its access log. Once the real log is set, all calls are forwarded
+ * to it. Thread-safe.
  */
 public final class AccessLogSlot implements AccessLog {
     private volatile AccessLog log = AccessLog.OFF;

@@ -55,7 +55,7 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
     private static final long RELOAD_SECONDS = 10;
 
     private final ListenDefaults listen;
-    /** The TLS settings loaded at startup, retained because changing the {@code acme} key requires a restart. */
+    /** The TLS settings from startup. They are kept because ACME settings cannot be reloaded. */
     private final TlsConfig startedTls;
 
     private final ControlLoop control;
@@ -75,8 +75,8 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
     private final ConfigurationWatch watch;
 
     /**
-     * Completes when the control loop has applied the latest policy. The Boolean is a dummy value, used so that this
-     * future does not keep the control loop's large status object in memory.
+     * Completes when the control loop has applied the latest policy. The result is a dummy value, because holding on to
+     * the real result would waste memory.
      */
     private volatile CompletableFuture<Boolean> policyApplied = CompletableFuture.completedFuture(true);
 
@@ -165,9 +165,8 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
 
     private RegistryPolicy policy(SharedConfig shared) {
         Set<InetSocketAddress> own = new HashSet<>(ownAddresses.get());
-        // This process serves directories and sockets on internal ports. Add those ports to the addresses that members
-        // may not announce. Otherwise a member could point its own application at one and bypass the filters that
-        // protect the content.
+        // This process uses internal ports to serve directories and sockets. A member could bypass the filters on that
+        // content by announcing an internal port as an endpoint, so forbid such announcements.
         local.ports().forEach(port -> own.add(new InetSocketAddress(port)));
         return ConfigMapper.of(loaded.config().loadBalancer(), startedTls, listen, own, shared);
     }
@@ -192,7 +191,10 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
         return staticBackends.use(this::servedBackends);
     }
 
-    /** Returns the static backends, after assigning a local port to each directory and socket. */
+    /**
+     * Returns the static backends. If a backend is a directory or a Unix socket, this method first makes it available
+     * on a loopback port.
+     */
     private List<ApplicationDefinition> servedBackends() {
         List<ApplicationDefinition> all = staticBackendConfigs(shared());
         Map<String, LocalTarget> targets = new HashMap<>();
@@ -267,8 +269,8 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
     }
 
     /**
-     * Returns a placeholder application for each static backend whose definition is invalid. The placeholder takes
-     * whichever routes can still be read from the definition, and rejects all requests to them.
+     * Returns a placeholder application for each invalid static backend. The placeholder rejects all requests. Its
+     * routes are recovered from the invalid definition as far as possible.
      */
     private static List<Application> unreadableBackends(Configuration all, SharedConfig read) {
         List<Application> closed = new ArrayList<>();
@@ -281,8 +283,11 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
     }
 
     /**
-     * Parses {@code after} incrementally. Starts from the parse result {@code earlier}, and updates only the documents
-     * that differ between {@code before} and {@code after}.
+     * Parses a new configuration, skipping the documents that have not changed.
+     *
+     * @param earlier the parsed form of the old configuration
+     * @param before the old configuration
+     * @param after the new configuration
      */
     private static SharedConfigReader.Result read(
             SharedConfigReader.Result earlier, Configuration before, Configuration after) {
@@ -296,7 +301,7 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
         return reader.result();
     }
 
-    /** Returns a problem for each part of the current documents that is ignored. */
+    /** Returns the errors in the current shared documents. The invalid parts of those documents are ignored. */
     List<Problem> problems() {
         return documents.problems();
     }

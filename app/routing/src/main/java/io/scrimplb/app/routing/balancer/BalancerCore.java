@@ -81,12 +81,12 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds the components common to all load balancers: cluster membership, the configuration, routing and the admin
- * server. Each {@link FeatureModule} gets its dependencies from here and adds its own features, after which {@link
- * #assemble} is called.
+ * Holds the components that every load balancer has: cluster membership, configuration, routing and the admin server.
+ * During setup, each {@link FeatureModule} looks up its dependencies here and adds its features. Setup ends with {@link
+ * #assemble}.
  *
- * <p>Methods that add or replace a component must be called on the thread that creates the load balancer. All other
- * methods are thread-safe.
+ * <p>Components may be added or replaced only by the thread that creates the load balancer. All other methods are
+ * thread-safe.
  */
 public final class BalancerCore {
     private final ProxyEngine proxy;
@@ -131,7 +131,7 @@ public final class BalancerCore {
     /**
      * Creates the components without starting them.
      *
-     * @param accessLog the forwarding access log that {@code proxy} writes to
+     * @param accessLog receives the proxy's access log entries
      * @param replacing whether this process is taking over the sockets of a running load balancer
      */
     public BalancerCore(
@@ -258,8 +258,8 @@ public final class BalancerCore {
         this.placements = Feature.onOpen(to -> to.addListener(answers));
         this.proxyShutdown = Feature.onClose(proxy::close);
 
-        // Features receive cluster views in the order listed here. Keep 'tunnels' last: it passes each view on to the
-        // routing, which must see it after the peer list and the readiness check do.
+        // Features receive each cluster view in this order. Keep 'tunnels' last: it passes the view on to routing, and
+        // the peer list and readiness must be updated first.
         opening.last(stateFiles, cluster, credentials, access, config, readiness, local, tunnels);
         opening.last(
                 conditions,
@@ -276,7 +276,7 @@ public final class BalancerCore {
         opening.last(Feature.onOpen(to -> {
             to.addResources(CredentialResources.of(access));
             revocations.begin(registry);
-            // The registry needs the tenants' domains before it restores any state of an earlier run.
+            // The registry must know the tenants' domains before it loads its saved state.
             registry.tokenDomains(tenantDomains.follow());
         }));
         opening.last(api(rollouts, leases, uncovered), admin);
@@ -284,13 +284,14 @@ public final class BalancerCore {
         // Bind the admin and cluster ports first, so that no client is accepted if either port is already in use.
         starting.last(admin, cluster, Features.OTHERS);
         starting.last(Feature.onStart(() -> closed.takeOver(config.policy(), savedBackends)));
-        // The routing starts after the other features, because it opens the client ports with the state that they have
-        // loaded.
+        // Routing opens the client ports, so it must wait until the other features have loaded their state.
         starting.last(routing, Feature.onStart(cluster::publish), readiness);
 
-        // The order matters. First report "not ready", so that new clients go elsewhere. Next, stop updating the
-        // routes, or leaving the cluster would make all backends seem gone. Then leave the cluster, which closes the
-        // cluster port. Close the tunnels last, so that backends cannot reconnect to this process.
+        // The order matters:
+        // 1. Report "not ready", so that new clients go elsewhere.
+        // 2. Freeze the routes. All backends will seem to be gone once we leave the cluster.
+        // 3. Leave the cluster, which closes the cluster port.
+        // 4. Close the tunnels. With the port closed, backends cannot reconnect.
         leaving.last(readiness, Features.OTHERS, cluster, tunnels);
 
         // The state files are closed after every feature that may still write to them.
@@ -300,8 +301,8 @@ public final class BalancerCore {
     }
 
     /**
-     * Returns a feature that registers the common admin API resources. It also registers problem sources on behalf of
-     * components that are not features themselves.
+     * Returns a feature that registers the common admin API resources. It also sets up problem reporting for components
+     * that do not implement {@code Feature}.
      */
     private Feature api(RolloutService rollouts, LeaseService leases, MissingCertificates uncovered) {
         return Feature.onOpen(to -> {
@@ -322,7 +323,7 @@ public final class BalancerCore {
 
     // ---- Extension points for modules
 
-    /** Adds features that have no ordering requirements. They are opened before the {@link #routing}. */
+    /** Adds features that have no ordering requirements. They are opened before the routing feature. */
     public void add(Feature... features) {
         opening.before(routing, features);
     }
@@ -332,7 +333,10 @@ public final class BalancerCore {
         extensions.add(extension);
     }
 
-    /** Replaces the embedded store of the shared configuration. Only one module may do so. */
+    /**
+     * Keeps the shared configuration in the given store instead of the built-in store. Only one module may call this
+     * method.
+     */
     public void setStore(ConfigStore other) {
         if (store != null) {
             throw new IllegalStateException("another module has already set the store");
@@ -435,10 +439,7 @@ public final class BalancerCore {
         return peers;
     }
 
-    /**
-     * Returns the roster, which knows which load balancers are missing, how many form a majority, and what time the
-     * cluster's clock shows.
-     */
+    /** Returns the roster, which tracks missing load balancers, the quorum size and the cluster time. */
     public Roster roster() {
         return roster;
     }
@@ -535,32 +536,32 @@ public final class BalancerCore {
     }
 
     /**
-     * Returns the feature that opens the ports for clients. It is listed in {@link #opening} and {@link #starting}, so
-     * other features can be placed relative to it.
+     * Returns the feature that opens the client ports. Modules can order their own features before or after this one;
+     * see {@link #opening} and {@link #starting}.
      */
     public Routing routing() {
         return routing;
     }
 
     /**
-     * Returns the feature that decides whether this load balancer is ready for clients. Modules can position their own
-     * features relative to it in {@link #opening}, {@link #starting}, {@link #leaving} and {@link #stopping}.
+     * Returns the feature that decides whether this load balancer is ready for clients. Modules can start or stop their
+     * own features before or after this one.
      */
     public Readiness readiness() {
         return readiness;
     }
 
     /**
-     * Returns the feature that tells a member how its application is routed. Modules can position their own features
-     * relative to it in {@link #opening}.
+     * Returns the feature that tells members how their applications are routed. Modules can open their own features
+     * before or after this one; see {@link #opening}.
      */
     public Feature placements() {
         return placements;
     }
 
     /**
-     * Returns the feature that closes the proxy. Modules can position their own features relative to it in {@link
-     * #stopping}.
+     * Returns the feature that closes the proxy. Modules can stop their own features before or after this one; see
+     * {@link #stopping}.
      */
     public Feature proxyShutdown() {
         return proxyShutdown;
@@ -575,24 +576,24 @@ public final class BalancerCore {
     }
 
     /**
-     * Returns the order in which features are started. Features that are not listed start at the position of
-     * {@link Features#OTHERS}.
+     * Returns the order in which features are started. {@link Features#OTHERS} is a placeholder for all unlisted
+     * features.
      */
     public FeatureOrder starting() {
         return starting;
     }
 
     /**
-     * Returns the order in which {@link Feature#leave} is called. Unlisted features are treated as in {@link
-     * #starting}.
+     * Returns the order in which {@link Feature#leave} is called. {@code Features.OTHERS} is a placeholder for all
+     * unlisted features.
      */
     public FeatureOrder leaving() {
         return leaving;
     }
 
     /**
-     * Returns the order in which {@link Feature#release} and {@link Feature#close} are called. Unlisted features are
-     * treated as in {@link #starting}.
+     * Returns the order in which features are released and closed. {@code Features.OTHERS} is a placeholder for all
+     * unlisted features.
      */
     public FeatureOrder stopping() {
         return stopping;
@@ -639,8 +640,8 @@ public final class BalancerCore {
     }
 
     /**
-     * Handles a change of this load balancer's address. Backends may not announce the load balancer's own addresses as
-     * endpoints, so the policy that lists them is updated.
+     * Called when this load balancer's address changes. The routing policy needs the new address in order to reject
+     * endpoints that point back at this load balancer.
      */
     private void moved() {
         config.updatePolicy();

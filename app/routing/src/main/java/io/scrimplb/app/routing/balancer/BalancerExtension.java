@@ -18,8 +18,8 @@ import java.util.Optional;
  */
 public interface BalancerExtension {
     /**
-     * Completes a spec before it is applied to the proxy, for example with filters that depend on services outside the
-     * proxy. Called on the control thread.
+     * Lets this extension modify a spec before the proxy receives it, for example to add filters. Called on the control
+     * thread.
      */
     default ProxySpec bind(ProxySpec spec) {
         return spec;
@@ -32,9 +32,9 @@ public interface BalancerExtension {
     default void applied(ProxySpec spec, List<SpecProblem> problems) {}
 
     /**
-     * Called on the control thread when the set of hosts that need a certificate changes.
+     * Reports the hosts that need a certificate. Called on the control thread whenever they change.
      *
-     * @param hosts maps each host name to the rights of the operator or tenant whose application uses it
+     * @param hosts maps each host name to the rights of its owner (a tenant or the operator)
      */
     default void certificateHostsChanged(Map<String, Claims> hosts) {}
 
@@ -77,8 +77,8 @@ public interface BalancerExtension {
     }
 
     /**
-     * Returns the reasons why this extension's ports are not open yet. While there are any, this process cannot take
-     * over from the process that it is replacing, even if it is otherwise ready.
+     * Returns the reasons why this extension's ports are not open yet. A new process does not take over from the old
+     * process until this list is empty.
      */
     default List<String> portsNotOpen() {
         return List.of();

@@ -28,12 +28,12 @@ final class CertificateDelivery {
     }
 
     /**
-     * Returns the reasons why certificates held by this load balancer or a peer are not being served yet, or an empty
-     * list if all are served.
+     * Returns messages about certificates that are not ready, or an empty list if all are ready. A certificate may
+     * still be on its way from a peer, or the proxy may not have installed it yet.
      */
     List<String> notReady() {
-        // Check for pending ACME fetches before checking isComplete(). In the opposite order, a certificate that
-        // arrives between the two checks would pass both although the proxy does not use it yet.
+        // Read the pending ACME fetches before calling isComplete(). Otherwise a certificate could arrive between the
+        // two calls, and we would report readiness before the proxy uses that certificate.
         List<String> fetching = acme.get();
         return fetching.isEmpty() && !isComplete() ? List.of("the certificates are not in use yet") : fetching;
     }

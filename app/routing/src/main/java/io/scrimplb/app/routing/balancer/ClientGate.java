@@ -13,13 +13,13 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes clients wait until the load balancer has up-to-date routes, both at startup and after the process was paused.
- * Otherwise clients could get a 503, or reach an application that an operator has since disabled. Thread-safe.
+ * Makes clients wait until the load balancer's routes are up to date. Stale routes could cause a 503 or lead to a
+ * disabled application. Thread-safe.
  *
  * <p>At startup, clients wait in the listen backlog.
  *
- * <p>After a pause, the event loops may resume before the pause is detected. To cover this, the routes have an expiry
- * time that this class keeps extending. A pause lets them expire, and requests then wait until they are renewed.
+ * <p>While running, this class keeps extending an expiry time on the routes. If the process is suspended, the routes
+ * expire. After the process resumes, requests wait until the routes are current again.
  */
 public final class ClientGate implements AutoCloseable {
     /**
@@ -49,8 +49,8 @@ public final class ClientGate implements AutoCloseable {
     private @Nullable CompletableFuture<?> applied;
 
     /**
-     * The task that resumes polling, or null while polling is active. Polling is suspended while this load balancer has
-     * no peers, which saves a thread.
+     * To save a thread, polling is suspended while this load balancer has no peers. Running this task resumes polling.
+     * Null while polling is active.
      */
     private @Nullable Runnable resting;
 
@@ -84,13 +84,12 @@ public final class ClientGate implements AutoCloseable {
     }
 
     /**
-     * Starts polling for the state that the other load balancers replicate, so that clients can be let in once the
-     * proxy uses that state. The callbacks must not block.
+     * Starts polling for the replicated state. Clients wait until the proxy has applied that state. The callbacks must
+     * not block.
      *
-     * @param shared whether there are peers whose changes this load balancer could miss
-     * @param arrived whether the peers' state has been received
-     * @param apply passes the received state to the proxy, and returns a future that completes when it is in use.
-     *     Called again after a failure or a process pause
+     * @param shared tests whether there are any peers to replicate with
+     * @param arrived tests whether the state has been received
+     * @param apply applies the state to the proxy asynchronously. It is called again after a failure or a process pause
      */
     void follow(BooleanSupplier shared, BooleanSupplier arrived, Supplier<CompletableFuture<?>> apply) {
         this.shared = shared;

@@ -109,8 +109,8 @@ public final class ClusterMembership implements Feature {
     @Override
     public void start() throws StartException {
         ClusterAddress place = ClusterAddress.of(loaded, Role.LOAD_BALANCER);
-        // Run 'moved' only for address changes after the join has completed. Earlier changes need no callback, because
-        // the routing policy that depends on the address has not been built yet.
+        // Ignore address changes until join() has returned. The routing policy is built later, so it will use the new
+        // address anyway.
         Membership joined = MovingMembership.join(
                 loaded.config(),
                 identity,
@@ -142,7 +142,7 @@ public final class ClusterMembership implements Feature {
         published()
                 .flatMap(SeedPublisher.Status::lastError)
                 .ifPresent(error -> found.add(RoutingProblem.SEED_NOT_PUBLISHED.of(error)));
-        // Report missing load balancers, but not just after startup, when this one may simply not have found them yet.
+        // Finding the other load balancers takes a while after startup. Do not report them as missing during that time.
         if (System.nanoTime() - createdNanos > FINDING_OTHERS.toNanos() || wasWithOthers) {
             for (Map.Entry<String, String> lost : roster.lost().entrySet()) {
                 found.add(RoutingProblem.BALANCER_GONE.about(lost.getKey(), lost.getValue()));
@@ -177,8 +177,8 @@ public final class ClusterMembership implements Feature {
     }
 
     /**
-     * Returns the status of publishing the address, or empty if publishing has not started or the seed source is
-     * read-only.
+     * Returns the result of publishing this member's address to the seed source. Returns empty if publishing has not
+     * started or the source is read-only.
      */
     public Optional<SeedPublisher.Status> published() {
         return publication.flatMap(SeedPublication::status);
@@ -234,9 +234,8 @@ public final class ClusterMembership implements Feature {
     }
 
     /**
-     * Tells a draining backend how many requests this load balancer still has in flight to it. The message also names
-     * the load balancers that have dropped out of the cluster, because they may still be using the backend but cannot
-     * say so.
+     * Reports this load balancer's in-flight requests to a draining backend. The report also lists unreachable load
+     * balancers, which may still be sending requests to the backend.
      */
     void progress(String backendId, DrainProgress progress) {
         membership().ifPresent(joined -> joined.progress(backendId, progress.with(roster.unaccounted())));
@@ -257,14 +256,17 @@ public final class ClusterMembership implements Feature {
     }
 
     /**
-     * Returns whether this load balancer may be cut off from the others: it is now alone, and at least one peer
-     * vanished without announcing a shutdown.
+     * Returns whether this load balancer may be cut off from its peers. That is the case if no peers remain and at
+     * least one of them disappeared without announcing a shutdown.
      */
     boolean hasLostAllOthers() {
         return roster.present().size() <= 1 && !roster.unreachable().isEmpty();
     }
 
-    /** Returns the status of the seed source and of the address published there, or empty before {@link #open}. */
+    /**
+     * Returns the status of the seed source, including when this member last published its address. Returns empty until
+     * {@link #open} has been called.
+     */
     public Optional<SeedStatus> seedStatus() {
         Optional<SeedPublisher.Status> published = published();
         return Optional.ofNullable(seeds)
@@ -275,7 +277,7 @@ public final class ClusterMembership implements Feature {
                         published.flatMap(SeedPublisher.Status::lastError)));
     }
 
-    /** Returns the threads that this member needs to stay in the cluster. The caller may add to the map. */
+    /** Returns a mutable map of the threads that keep this member in the cluster. */
     public Map<String, Executor> threads() {
         return ClusterSetup.threads(membership);
     }
@@ -285,7 +287,7 @@ public final class ClusterMembership implements Feature {
         return wasOnlyBalancer;
     }
 
-    /** Withdraws the address from the seed source, so that new members no longer contact it, and leaves the cluster. */
+    /** Removes this member's address from the seed source, and leaves the cluster. */
     @Override
     public void leave() {
         renewal.close();

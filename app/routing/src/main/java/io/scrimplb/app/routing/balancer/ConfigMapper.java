@@ -24,9 +24,9 @@ final class ConfigMapper {
     private ConfigMapper() {}
 
     /**
-     * @param started the TLS configuration loaded at startup; changing its {@code acme} key requires a restart
-     * @param own addresses of this load balancer that members must not announce
-     * @param shared the configuration that operators have set through the admin API
+     * @param started the TLS configuration loaded at startup. Its {@code acme} settings apply until the next restart
+     * @param own this load balancer's addresses, which are not allowed as endpoints
+     * @param shared the configuration set through the admin API
      */
     static RegistryPolicy of(
             LoadBalancerConfig config,

@@ -27,10 +27,10 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Predicts the effects of a change to the shared documents. A change that could affect routes or filters is simulated
- * with the {@link Planner}. Calls may block.
+ * Predicts the effects of a change to the shared configuration. Effects on routes and filters are found by running the
+ * {@link Planner}. Calls may block.
  *
- * @param startedTls the TLS settings loaded at startup, whose ACME settings stay in effect even after a reload
+ * @param startedTls the TLS settings from startup. They are needed because ACME settings cannot be reloaded
  */
 record DocumentPreview(LoadBalancerConfig file, TlsConfig startedTls, ControlLoop control) {
     /** Timeout for getting the current plan. It should expire only if the load balancer is shutting down. */
@@ -39,7 +39,7 @@ record DocumentPreview(LoadBalancerConfig file, TlsConfig startedTls, ControlLoo
     /** Maximum number of new application problems listed in a preview. */
     private static final int MAX_PROBLEMS = 10;
 
-    /** The inputs for route planning, as they are either before or after the proposed change. */
+    /** The inputs for route planning. A preview compares two instances: before the change and after it. */
     record Side(RegistryPolicy policy, List<StaticBackend> applications) {
         Plan planAfter(Plan previous) {
             return Planner.preview(previous, policy, applications);
@@ -62,8 +62,7 @@ record DocumentPreview(LoadBalancerConfig file, TlsConfig startedTls, ControlLoo
 
     private Effects tried(Side before, Side after) throws StoreException {
 
-        // Compute the "before" plan instead of using the current plan directly. The current plan may not include the
-        // previous configuration change yet.
+        // The current plan may lag behind the saved configuration, so bring it up to date before comparing.
         Plan old = before.planAfter(currentPlan());
         Plan next = after.planAfter(old);
         Set<String> problems = problems(old).collect(Collectors.toSet());
@@ -100,8 +99,8 @@ record DocumentPreview(LoadBalancerConfig file, TlsConfig startedTls, ControlLoo
     }
 
     /**
-     * Warns if a new static backend has the name of an existing application, because it would replace that application
-     * or receive some of its requests.
+     * Warns if a new static backend has the same name as an existing application. The backend would replace the
+     * application or share its traffic.
      */
     private Effects namesakes(SharedConfig old, SharedConfig next, RegistryStatus known) {
         Difference<ApplicationDefinition> changed = next.staticBackendsSince(old);

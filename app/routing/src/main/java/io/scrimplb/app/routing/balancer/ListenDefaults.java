@@ -20,13 +20,14 @@ import org.slf4j.LoggerFactory;
 /**
  * The default listen address and ports of a load balancer.
  *
- * @param address the address to which all listeners bind
- * @param port the HTTP port. Without certificates, it is always open and is the default port for applications. With
- *     certificates, it redirects to HTTPS
- * @param httpsPort the HTTPS port. With certificates, it is always open and is the default port for applications
- * @param open false if no port is opened for clients
- * @param problem explains why the standard ports are unavailable; empty if they are used or the ports were chosen
- *     explicitly
+ * <p>If there are certificates, applications default to the HTTPS port, and the HTTP port redirects to HTTPS.
+ * Otherwise, applications default to the HTTP port. The default port is opened even if it is unused.
+ *
+ * @param address the bind address of all listeners
+ * @param port the HTTP port
+ * @param httpsPort the HTTPS port
+ * @param open whether to open any ports for clients
+ * @param problem present if port 80 or 443 was unavailable
  */
 public record ListenDefaults(InetAddress address, int port, int httpsPort, boolean open, Optional<Problem> problem) {
     private static final Logger log = LoggerFactory.getLogger(ListenDefaults.class);

@@ -91,7 +91,9 @@ public final class LoadBalancerStatus implements Feature {
         return reported.usesDefaultPort() || config.usesDefaultPort() || ownUsesDefaultPort.getAsBoolean();
     }
 
-    /** Returns the current status. Synchronized so that the problem list never reverts to an earlier state. */
+    /**
+     * Returns the current status. Synchronized so that a slow call cannot overwrite the problem list with stale data.
+     */
     public synchronized Status now() {
         ControlStatus routed = control.status();
         Map<String, UpstreamCondition> conditions = new HashMap<>();
@@ -130,7 +132,8 @@ public final class LoadBalancerStatus implements Feature {
     }
 
     /**
-     * Adds the bound HTTP/3 listeners to the list. A UDP port that could not be bound is reported as a problem instead.
+     * Returns the given list with the open HTTP/3 ports added. A port that failed to bind is reported as a problem
+     * instead.
      */
     private List<ListenerStatus> withHttp3(List<ListenerStatus> listeners) {
         List<ListenerStatus> all = new ArrayList<>();

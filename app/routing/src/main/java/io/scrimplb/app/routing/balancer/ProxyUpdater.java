@@ -22,10 +22,10 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * Passes the results of the control loop on to the proxy and to everything else that depends on them.
+ * Passes the control loop's results to the proxy and to other interested components.
  *
- * @param target applies a spec to the proxy, and returns the problems
- * @param listens false if the proxy only checks the endpoints
+ * @param target applies a spec to the proxy and returns any problems
+ * @param listens false if the proxy serves no clients and only runs health checks
  */
 record ProxyUpdater(
         ProxyEngine proxy,
@@ -41,8 +41,8 @@ record ProxyUpdater(
         boolean listens)
         implements ControlOutput {
     /**
-     * Timeout for testing whether an endpoint still accepts connections after its backend has left the cluster. It
-     * allows for one lost packet, which is retransmitted after 1 s.
+     * The connect timeout for probing the endpoints of a backend that has left the cluster. The value leaves time for
+     * one TCP retransmission, which happens after 1 second.
      */
     private static final Duration CHECK_TIMEOUT = Duration.ofMillis(2_500);
 
@@ -61,8 +61,8 @@ record ProxyUpdater(
     }
 
     /**
-     * Removes the listeners and routes from a spec, for a process that serves no clients, such as an orchestrator. Such
-     * a process still plans routes, because it may need their host names to order certificates.
+     * Removes the listeners and routes from a spec. Used when this process serves no clients, as with a dedicated
+     * orchestrator.
      */
     private static ProxySpec withoutListeners(ProxySpec spec) {
         return new ProxySpec(
@@ -76,8 +76,8 @@ record ProxyUpdater(
     }
 
     /**
-     * Reserves the heap that the applications' routes and settings need, up to their budget. Whatever they do not need
-     * stays available for connections.
+     * Reserves heap for routes and settings, up to the budget for applications. The unused part of that budget stays
+     * available for connections.
      */
     @Override
     public void heapNeeded(long bytes) {

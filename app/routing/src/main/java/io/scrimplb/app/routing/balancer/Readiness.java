@@ -18,28 +18,28 @@ import org.slf4j.LoggerFactory;
 /** Determines whether a load balancer is ready for clients. Thread-safe. */
 public final class Readiness implements MembershipEvents, Feature {
     /**
-     * How long to stay unready once the first application can be served, to give the remaining backends time to
+     * Once the first application is available, readiness is delayed by up to this time so that other backends can
      * announce theirs.
      */
     static final long SETTLE_NANOS = TimeUnit.SECONDS.toNanos(3);
 
     /**
-     * Maximum time to stay unready while waiting for the first backend to announce an application. The limit is long
-     * because a load balancer without routes can only return errors.
+     * How long to delay readiness if no backend has announced an application. The delay is long because a load balancer
+     * without routes can only return errors.
      */
     static final long SETTLE_WITHOUT_ROUTES_NANOS = TimeUnit.SECONDS.toNanos(60);
 
     /**
-     * Maximum time that an isolated load balancer stays unready while it looks for its cluster.
+     * How long a load balancer reports "not ready" while it cannot find its cluster.
      *
-     * <p>The limit prevents a deadlock when backends join through an address that forwards only to ready load
-     * balancers. The load balancer would wait for backends that cannot reach it until it is ready.
+     * <p>The limit prevents a deadlock. In some networks, backends can reach a load balancer only after it reports
+     * "ready".
      */
     static final long ISOLATION_NANOS = TimeUnit.MINUTES.toNanos(5);
 
     /**
-     * Maximum time to wait for the cluster or for the first backend while this process is replacing another. The usual
-     * limits of one minute or more would make {@code --replace} time out.
+     * The startup timeout for finding the cluster and the first backend when {@code --replace} is used. The normal
+     * timeouts are a minute or more, which is longer than {@code --replace} waits.
      */
     static final long SETTLE_WHILE_REPLACING_NANOS = TimeUnit.SECONDS.toNanos(10);
 
@@ -65,12 +65,11 @@ public final class Readiness implements MembershipEvents, Feature {
     private volatile boolean draining;
 
     /**
-     * @param inNoCluster whether the load balancer depends on a cluster for its routes but has not joined yet
-     * @param isolation why the load balancer may have missed its cluster; empty if it has found another member or has
-     *     something to route
+     * @param inNoCluster whether the load balancer needs a cluster but has not joined one yet
+     * @param isolation why the cluster may be unreachable; empty once any member or application is known
      * @param answered whether all backends have announced their applications
      * @param serves whether any application has a route and an endpoint
-     * @param certificates reasons why the correct certificates cannot be served yet
+     * @param certificates reasons why the certificates are not ready
      * @param obstacles other reasons why clients cannot be served
      * @param nanoTime a monotonic clock such as {@link System#nanoTime}
      */
@@ -108,8 +107,7 @@ public final class Readiness implements MembershipEvents, Feature {
         beginToAsk();
         startedNanos = nanoTime.getAsLong();
         started = true;
-        // Start the grace period after which isolation is reported as a problem. It begins with the first check(),
-        // which might otherwise not run until a user requests the status.
+        // Isolation is reported only after a grace period, which begins with the first check(). Start the period now.
         problem.check();
         isolation
                 .get()
@@ -117,7 +115,10 @@ public final class Readiness implements MembershipEvents, Feature {
                         log.info("not ready for clients yet: no backend has announced an application, and {}", why));
     }
 
-    /** Restarts the wait for announcements when the first other member is found, which may be long after startup. */
+    /**
+     * Restarts the announcement timeout when this load balancer first meets another member. The first contact may
+     * happen long after startup.
+     */
     @Override
     public void viewChanged(ClusterView view) {
         boolean hasAnother = view.members().size() > 1;
@@ -125,8 +126,8 @@ public final class Readiness implements MembershipEvents, Feature {
         if (!joined || (firstOther && !replacing)) {
             beginToAsk();
         } else if (firstOther) {
-            // This process is replacing another, which will not wait long for it to become ready. Give the new members
-            // a few seconds to announce their applications, but do not restart the longer timer (askingSinceNanos).
+            // Give the new members a few seconds to announce their applications. Restarting the full startup wait would
+            // make the handover time out.
             servingSinceNanos = nanoTime.getAsLong();
         }
         joined = true;
@@ -151,8 +152,10 @@ public final class Readiness implements MembershipEvents, Feature {
     }
 
     /**
-     * Returns why this load balancer has not found its cluster, if it is alone and knows no announced application. This
-     * can be the case even after it has become ready. Returns empty otherwise, and also during startup and shutdown.
+     * Returns why this load balancer is isolated, or empty if it is not. Always empty during startup and shutdown.
+     *
+     * <p>A load balancer is isolated if it knows no other member and no announced application. It may still report
+     * itself as ready.
      */
     Optional<ClusterProblem> whyIsolated() {
         return started && !draining ? isolation.get() : Optional.empty();
@@ -167,20 +170,19 @@ public final class Readiness implements MembershipEvents, Feature {
             return List.of("starting");
         }
         if (inNoCluster.getAsBoolean()) {
-            // The time allowed for backends to announce their applications must not run before the join, so keep
-            // resetting it. The reset in viewChanged() is not enough, because a readiness check may come between the
-            // join and the first view.
+            // The announcement timeout must not run before we have joined, so reset it. The reset in viewChanged() is
+            // not enough, because the first view arrives slightly after the join.
             beginToAsk();
             return List.of("not in a cluster yet");
         }
-        // Check for isolation before checking whether all backends have answered. An isolated load balancer knows no
-        // backends, so it would trivially pass that check.
+        // Check for isolation first. An isolated load balancer knows no backends, so the later test "all backends have
+        // answered" would pass trivially.
         boolean waits = !settled && nanoTime.getAsLong() - startedNanos <= limit(ISOLATION_NANOS);
         Optional<ClusterProblem> isolated = waits ? isolation.get() : Optional.empty();
         if (isolated.isPresent()) {
             return List.of("no backend has announced an application, and " + isolated.get());
         }
-        // Once true, 'settled' stays true, so that a backend that joins later does not make the load balancer unready.
+        // Never reset 'settled' to false. Otherwise, every new backend would briefly make the load balancer unready.
         settled = settled || answered.getAsBoolean() || hasAskedLongEnough();
         if (!settled) {
             return List.of("backends are still being asked for their applications");
@@ -202,8 +204,7 @@ public final class Readiness implements MembershipEvents, Feature {
         if (serves.getAsBoolean()) {
             return now - servingSinceNanos > SETTLE_NANOS;
         }
-        // No application can be served yet, so keep resetting this timer. It measures the short wait for further
-        // backends, which should start only when the first application can be served.
+        // No application is served yet, so keep the SETTLE_NANOS timer from starting.
         servingSinceNanos = now;
         return now - askingSinceNanos > limit(SETTLE_WITHOUT_ROUTES_NANOS);
     }

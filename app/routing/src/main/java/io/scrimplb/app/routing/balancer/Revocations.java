@@ -11,9 +11,8 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * Removes the routes and leases that were announced with credentials that are no longer valid, and aborts the affected
- * requests. The cluster connections and tunnels of revoked members are closed elsewhere, by the cluster port.
- * Thread-safe.
+ * Enforces credential revocations by removing the affected routes and leases and aborting their requests. The
+ * membership layer closes the cluster connections and tunnels. Thread-safe.
  */
 final class Revocations {
     private final Predicate<MemberFacts> admitted;
@@ -29,8 +28,8 @@ final class Revocations {
     }
 
     /**
-     * Makes the registry and the leases accept only holders of valid credentials. Call this before the control loop
-     * starts, or applications restored from disk could be served despite a revoked credential.
+     * Enables credential checks in the registry and the lease service. Call this before the control loop starts, so
+     * that the checks also cover applications restored from disk.
      */
     void begin(Registry registry) {
         registry.admitOnly(admitted);

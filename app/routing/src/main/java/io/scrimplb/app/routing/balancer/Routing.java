@@ -109,8 +109,8 @@ public final class Routing implements Feature {
     /**
      * Creates the load balancer's readiness check.
      *
-     * @param tls reasons why the correct certificates cannot be served yet
-     * @param others reasons for not being ready that features have registered
+     * @param tls supplies "not ready" reasons that concern certificates
+     * @param others supplies "not ready" reasons from other features
      */
     Readiness readiness(Supplier<List<String>> tls, Supplier<List<String>> others) {
         return new Readiness(
@@ -134,19 +134,15 @@ public final class Routing implements Feature {
     }
 
     private Optional<ClusterProblem> isolation() {
-        // Use the registry's member count, which lags behind the cluster view. Just after two clusters merge, the view
-        // already has the new members, but the registry is not waiting for their applications yet. Using the view would
-        // therefore report readiness too early.
+        // Count the registry's members. The cluster view lists new members before their applications are known, which
+        // would make us report "ready" too early.
         boolean alone = control.status().registry().members().size() <= 1;
         return alone && needsCluster() ? cluster.membership().flatMap(Membership::whyIsolated) : Optional.empty();
     }
 
     /**
-     * Returns whether this load balancer still has to learn routes from the cluster, because no endpoint has been
-     * announced yet.
-     *
-     * <p>Returns false for a purely static setup: static applications are configured, and the cluster is known to have
-     * had no backends.
+     * Returns whether this load balancer is still waiting for the cluster to announce an endpoint. A load balancer that
+     * is known to use only static backends does not wait.
      */
     private boolean needsCluster() {
         boolean onlyStatic = config.hasStaticBackends() && savedBackends.wereNone() && cluster.knowsOthers();
@@ -154,14 +150,14 @@ public final class Routing implements Feature {
     }
 
     private List<String> cannotServe() {
-        // Report "not ready" if all backends are unreachable, so that clients use another load balancer. Stay ready
-        // only if there are still static applications to serve and this load balancer has not lost all its peers too.
+        // If all announced backends are unreachable, report "not ready" so that clients go elsewhere. A load balancer
+        // with static applications stays ready, unless it has also lost all its peers.
         if (registry().isCutOff() && (!registry().hasEndpoints() || cluster.hasLostAllOthers())) {
             return List.of("no announced application can be reached");
         }
         Set<String> relayed = cluster.behindBrokenLinks();
-        // Report not ready if all backends are reachable only through messages relayed by another load balancer. That
-        // load balancer has working links to the backends, so clients should go there instead.
+        // We may be hearing from all backends only through a relay, with no direct link for requests. If so, report
+        // "not ready", so that clients use another load balancer.
         if (!relayed.isEmpty() && registry().isOnlyAnnouncedBy(relayed)) {
             return List.of("the links to all backends are broken");
         }
@@ -178,10 +174,7 @@ public final class Routing implements Feature {
         control.close();
     }
 
-    /**
-     * Stops updating the routes. The {@code ClientGate} keeps running, so that clients that it is holding back are
-     * still accepted.
-     */
+    /** Stops updating the routes. The {@code ClientGate} keeps running, so that waiting clients are still accepted. */
     @Override
     public void release() {
         leave();

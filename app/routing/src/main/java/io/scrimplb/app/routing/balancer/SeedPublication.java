@@ -25,7 +25,10 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Publishes a load balancer's address in the seed source, from {@link #start} to {@link #withdraw}. Thread-safe. */
+/**
+ * Keeps this load balancer's address listed in the seed source, so that other members can find the cluster. Call {@link
+ * #start} to begin and {@link #withdraw} to stop. Thread-safe.
+ */
 public final class SeedPublication implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(SeedPublication.class);
     private static final String AUTO = "auto";
@@ -53,7 +56,10 @@ public final class SeedPublication implements AutoCloseable {
         this.metrics = metrics;
     }
 
-    /** @param cluster returns this member's address in the cluster, which may change in a cluster without a secret */
+    /**
+     * @param cluster supplies this member's current cluster address. If the cluster has no secret, the address can
+     *     change
+     */
     static SeedPublication of(
             LoadedConfig loaded, SeedProvider provider, Supplier<InetSocketAddress> cluster, Metrics metrics)
             throws StartException {
@@ -104,9 +110,9 @@ public final class SeedPublication implements AutoCloseable {
     }
 
     /**
-     * Returns a supplier of the address to publish as a seed. It uses {@code advertise-address} if that is set.
-     * Otherwise it queries the configured resolver on each publication, or uses the cluster address if the resolver is
-     * {@code auto}.
+     * Returns a supplier of the address to publish as a seed. The supplier uses {@code advertise-address} if set, and
+     * otherwise calls the configured resolver each time. The resolver named {@code auto} returns this member's cluster
+     * address.
      */
     public static OwnSeed ownSeed(ScrimpConfig config, Supplier<InetSocketAddress> cluster) throws StartException {
         String resolver = config.seedSource().resolver();

@@ -21,9 +21,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tracks what this backend tells the load balancers about itself: its host's load, and which applications are
- * unhealthy, draining, paused or asleep. Every change is passed immediately to the receiver, which is responsible for
- * rate limiting. Thread-safe.
+ * Tracks the state that this backend reports to the load balancers: the host's load and each application's condition,
+ * such as draining or asleep. A callback receives every change immediately, and must do its own rate limiting.
+ * Thread-safe.
  */
 public final class ConditionReports {
     private static final Logger LOG = LoggerFactory.getLogger(ConditionReports.class);
@@ -32,8 +32,8 @@ public final class ConditionReports {
     private Set<String> announced = Set.of();
 
     /**
-     * Every valid way to refer to something announced: each application's name, and each endpoint's {@code
-     * Application.identity()}.
+     * The names of the announced applications and the identities of their endpoints, such as {@code blog} and {@code
+     * blog/8081}.
      */
     private Set<String> known = Set.of();
 
@@ -57,8 +57,8 @@ public final class ConditionReports {
     }
 
     /**
-     * Sets the announced endpoints and discards the state of all other endpoints. The other methods of this class
-     * accept either an application name or an endpoint identity.
+     * Sets the announced endpoints, and forgets any others. Afterwards, callers can refer to a whole application by
+     * name, or to one endpoint by identity.
      *
      * @param identities values of {@link Application#identity()}
      */
@@ -93,11 +93,11 @@ public final class ConditionReports {
     }
 
     /**
-     * Tells the load balancers how to treat the applications that are being deployed or put to sleep. An application
-     * that is stopped for this reason is expected to fail its health checks, so those failures are not reported.
+     * Tells the load balancers how to handle requests for applications that are being deployed or put to sleep. Health
+     * check failures are expected while such an application is stopped, and are not reported.
      *
-     * @param modes the treatment of each application, such as queuing its requests, by name
-     * @param failedToStart applications to report as not ready even during a deployment or sleep
+     * @param modes maps each application name to its mode, such as queueing requests
+     * @param failedToStart applications to report as not ready regardless of their mode
      */
     public synchronized void hold(Map<String, HoldMode> modes, Set<String> failedToStart) {
         if (!modes.equals(holds) || !failedToStart.equals(unstarted)) {

@@ -5,16 +5,16 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The drain progress of a backend's applications.
+ * The progress of draining a backend's applications.
  *
- * @param applications names of the draining applications
- * @param inFlight the number of requests and sessions per application, summed over all load balancers; zero counts are
- *     omitted
- * @param needed names of a leaving backend's applications that still get requests because they have no other endpoint
- * @param loadBalancers names of the connected load balancers
- * @param unanswered names of the load balancers that have not responded yet
- * @param unreachable names of the load balancers that have dropped out of the cluster and may still send requests
- * @param streams how many of the {@code inFlight} requests are long-lived, such as WebSockets
+ * @param applications the applications being drained
+ * @param inFlight the number of open requests and sessions per application, summed over all load balancers; zero counts
+ *     are omitted
+ * @param needed the applications that keep using the departing backend, because they have no other endpoint
+ * @param loadBalancers the connected load balancers
+ * @param unanswered the load balancers that have not responded yet
+ * @param unreachable the load balancers that have dropped out of the cluster but may still send requests
+ * @param streams the long-lived part of {@code inFlight}, such as WebSockets
  */
 public record DrainStatus(
         Set<String> applications,

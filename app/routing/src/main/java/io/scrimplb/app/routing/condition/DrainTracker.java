@@ -24,8 +24,8 @@ import java.util.function.BooleanSupplier;
  */
 public final class DrainTracker {
     /**
-     * How long a stopping backend waits for things that may never happen: a response from a silent load balancer, or
-     * the end of the traffic to an application that has no other endpoint.
+     * How long a backend waits for a load balancer's response during shutdown. The same timeout applies to draining an
+     * application's last endpoint, which may keep receiving requests indefinitely.
      */
     private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
@@ -33,19 +33,17 @@ public final class DrainTracker {
     private final Map<String, DrainProgress> answers = new HashMap<>();
 
     /**
-     * The names of load balancers that have just left the cluster and may still be sending requests.
+     * A load balancer that drops out of the cluster may still be sending requests. Only the remaining load balancers
+     * can tell, so we need a fresh response from each of them.
      *
-     * <p>Only the remaining load balancers can tell whether those shut down or merely became unreachable. The names are
-     * therefore stored under the ID of each remaining load balancer, until its next response arrives.
+     * <p>Each key is the ID of a load balancer that has yet to respond. The value names the load balancers that dropped
+     * out.
      */
     private final Map<String, List<String>> departed = new HashMap<>();
 
     private Optional<DrainRequest> request = Optional.empty();
 
-    /**
-     * Records the drain request that this backend is now sending to the load balancers. If it has changed, the
-     * responses collected so far are discarded.
-     */
+    /** Records this backend's current drain request, and discards any responses to an earlier request. */
     public synchronized void asked(Optional<DrainRequest> next) {
         if (!next.equals(request)) {
             request = next;
@@ -115,8 +113,8 @@ public final class DrainTracker {
     }
 
     /**
-     * Returns what the load balancers report about an application's in-flight and queued requests. They report only on
-     * applications named in this backend's current drain request.
+     * Returns an application's in-flight and queued requests, as reported by the load balancers. Reports are available
+     * only for applications that this backend has named in its current drain request.
      */
     public synchronized FleetUsage usage(String application) {
         List<FleetUsage.Answer> usage = new ArrayList<>();
@@ -138,15 +136,15 @@ public final class DrainTracker {
     }
 
     /**
-     * Waits until this backend can leave without interrupting in-flight requests. Returns immediately if there is no
-     * load balancer.
+     * Waits for in-flight requests to finish before this backend leaves. Returns immediately if there is no load
+     * balancer.
      *
-     * <p>An application that runs nowhere else keeps receiving requests and may never become idle, so this method gives
-     * up on it after a few seconds. If requests arrive through a tunnel, however, leaving would abort them, and the
-     * wait continues up to {@code limit}.
+     * <p>If this is an application's only backend, new requests keep arriving. The wait for such an application is cut
+     * short after a few seconds.
      *
-     * @param tunnelled whether requests arrive through a tunnel
-     * @return the final status, including any requests still in flight at the timeout
+     * @param tunnelled whether requests arrive through a tunnel. If so, the wait is not cut short, because leaving
+     *     would abort the requests
+     * @return the final status, including any unfinished requests
      */
     public synchronized DrainStatus awaitLeave(Duration limit, BooleanSupplier tunnelled) throws InterruptedException {
         long start = System.nanoTime();

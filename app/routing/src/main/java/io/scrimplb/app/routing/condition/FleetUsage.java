@@ -9,11 +9,10 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * What all load balancers report about their traffic to one application on this member, such as in-flight and queued
- * requests.
+ * The load balancers' reports on one local application, such as their numbers of active and queued requests.
  *
- * @param unanswered names of the load balancers that have not responded to the member's latest drain request
- * @param unreachable names of the load balancers that have dropped out of the cluster and may still send requests
+ * @param unanswered the names of the load balancers that have not answered the latest drain request
+ * @param unreachable the names of the load balancers that are out of contact but may still send requests
  */
 public record FleetUsage(List<Answer> answers, List<String> unanswered, List<String> unreachable) {
     /** An empty report, used for a load balancer whose response does not mention the application. */
@@ -50,7 +49,7 @@ public record FleetUsage(List<Answer> answers, List<String> unanswered, List<Str
         return answers.stream().flatMap(answer -> answer.usage().endpoints().stream());
     }
 
-    /** Returns the names of the load balancers whose report contains no endpoint that matches {@code wanted}. */
+    /** Returns the names of the load balancers that report no matching endpoint. */
     public List<String> lacking(Predicate<OfEndpoint> wanted) {
         return answers.stream()
                 .filter(answer -> answer.usage().endpoints().stream().noneMatch(wanted))
@@ -58,10 +57,7 @@ public record FleetUsage(List<Answer> answers, List<String> unanswered, List<Str
                 .toList();
     }
 
-    /**
-     * Returns whether any load balancer reports that {@code version} has the rollout state {@code state}, for example
-     * that it was rolled back.
-     */
+    /** Returns whether any load balancer reports the version as being in the given rollout state. */
     public boolean remembers(String version, VersionState state) {
         return answers.stream().anyMatch(answer -> answer.usage().versions().get(version) == state);
     }

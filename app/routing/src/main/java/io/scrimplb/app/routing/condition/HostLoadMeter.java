@@ -34,7 +34,10 @@ public final class HostLoadMeter {
     private static final int IDLE = 3;
 
     private static final int IO_WAIT = 4;
-    /** Number of CPU time fields to sum. The remaining fields hold guest time, which is already included. */
+    /**
+     * The number of fields in {@code /proc/stat} that add up to the total CPU time. Adding the later fields would count
+     * guest time twice.
+     */
     private static final int FIELDS = 8;
 
     /** CPU utilization below which the host is measured only every five seconds. */
@@ -73,7 +76,8 @@ public final class HostLoadMeter {
     }
 
     /**
-     * Like {@link #measure}, but skips measurements while the host is mostly idle. Should be called once per second.
+     * Measures the load if a measurement is due, and otherwise returns empty. Call this once per second. While the host
+     * is mostly idle, most calls skip the measurement.
      */
     public Optional<HostLoad> measureIfDue() {
         if (skips > 0) {

@@ -30,23 +30,23 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies what backends report about themselves, such as load, failed health checks and draining, to the proxy's
- * endpoints. A backend that is draining or pausing an application is told in return how many requests are still in
- * flight. Thread-safe.
+ * Forwards the backends' status reports to the proxy. The reports cover load, health checks and draining. While a
+ * backend is draining or pausing an application, this class replies with the number of requests still in flight.
+ * Thread-safe.
  */
 public final class MemberConditions implements MembershipEvents, Feature {
     /** Interval at which the in-flight requests of a draining backend are polled. */
     private static final Duration PAUSE = Duration.ofMillis(100);
 
     /**
-     * How many times the in-flight requests are counted in response to one drain request. A backend that is still
-     * waiting repeats its request before the polling runs out.
+     * Maximum number of polls per drain request. A backend that needs more time sends a new drain request before the
+     * polling ends.
      */
     private static final int LOOKS = 20;
 
     /**
-     * How long requests for a paused or sleeping application stay queued after its backend has left the cluster. The
-     * delay lets the registry find out which endpoints are gone before the requests are released.
+     * When a backend leaves, requests may still be queued for its paused or sleeping applications. They are released
+     * after this delay, which gives the registry time to find the dead endpoints.
      */
     private static final Duration HOLD_AFTER_LEAVE = Duration.ofSeconds(3);
 
@@ -57,7 +57,7 @@ public final class MemberConditions implements MembershipEvents, Feature {
     /** The latest report of each backend, by member ID. */
     private final Map<String, BackendCondition> conditions = new HashMap<>();
 
-    /** Maps member IDs to the names used in the proxy's spec. */
+    /** Maps each member ID to its handle, which is the member's name in the proxy's configuration. */
     private Map<String, String> handles = Map.of();
 
     /**
@@ -108,8 +108,8 @@ public final class MemberConditions implements MembershipEvents, Feature {
     @Override
     public synchronized void conditionChanged(Member backend, BackendCondition condition) {
         conditions.put(backend.id(), condition);
-        // Pass the condition to the proxy, which identifies members by handle. A new member may not have a handle yet.
-        // In that case, known() passes the condition on later.
+        // Forward the report to the proxy. This requires the backend's handle (its unique name). If the backend is too
+        // new to have a handle, known() will forward the report later.
         String handle = handles.get(backend.id());
         if (handle != null) {
             passOn(backend.id(), handle, condition);
@@ -127,7 +127,7 @@ public final class MemberConditions implements MembershipEvents, Feature {
         }
     }
 
-    /** Returns the sorted names of the applications that are being deployed, or are asleep with requests waiting. */
+    /** Returns the names of the applications that are being deployed or woken up, in sorted order. */
     public synchronized Set<String> held() {
         Set<String> names = new TreeSet<>();
         conditions.forEach((id, condition) -> {
@@ -161,8 +161,7 @@ public final class MemberConditions implements MembershipEvents, Feature {
     }
 
     /**
-     * Stops queuing client requests for a backend that has left the cluster. Normally the backend itself says when
-     * queuing should end, but it can no longer do so.
+     * Stops holding back requests for a backend that has left the cluster, and so can no longer end the hold itself.
      */
     private synchronized void release(String id, BackendCondition last) {
         String handle = handles.get(id);
@@ -197,8 +196,8 @@ public final class MemberConditions implements MembershipEvents, Feature {
     }
 
     /**
-     * Sets the applications whose health check an operator has overridden. The health that members report for these
-     * applications is ignored.
+     * Sets which applications have an operator-defined health check. For these applications, the backends' own health
+     * reports are ignored.
      */
     public synchronized void overrule(Set<String> applications) {
         if (!applications.equals(overruled)) {
@@ -233,12 +232,12 @@ public final class MemberConditions implements MembershipEvents, Feature {
     }
 
     /**
-     * Tells a backend how many client requests are still in flight to it. Repeats while requests remain or a deployment
-     * is waiting for the figures, and sends only changes.
+     * Counts a backend's in-flight requests and reports any change to the backend. Reschedules itself while requests
+     * remain or a deploy is in progress.
      *
-     * @param turn identifies this series of polls, which ends when a newer one starts for the same backend
-     * @param left the maximum number of polls, including this one
-     * @param last the previous response to this drain request, or null
+     * @param turn a generation number. Polling stops when a newer generation starts
+     * @param left the maximum number of polls, including this call
+     * @param last the previous result, or null
      */
     private void poll(
             String id, String handle, DrainRequest request, int turn, int left, @Nullable DrainProgress last) {

@@ -19,8 +19,8 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * Converts between a backend's messages and the proxy's types. The backend's instructions to pause an application or
- * put it to sleep go to the proxy, and the proxy's usage figures go to the backend. Thread-safe.
+ * Translates between a backend and the proxy. The backend sends instructions, such as pausing an application, and gets
+ * the proxy's usage figures in return. Thread-safe.
  *
  * @param versions returns the recorded state of each version of an upstream
  */
@@ -40,17 +40,14 @@ record UsageAnswers(MemberReports endpoints, Function<String, Map<String, Versio
     }
 
     /**
-     * Returns whether the backend needs frequent traffic reports. It does while pausing an application or switching it
-     * to new endpoints, because its next step depends on those reports.
+     * Returns whether the backend is pausing an application or switching to new endpoints. Both operations wait for
+     * traffic reports, so reports should be sent more often.
      */
     static boolean isUrgent(DrainRequest request) {
         return request.holds().containsValue(HoldMode.PAUSE) || request.holds().containsValue(HoldMode.SWITCH);
     }
 
-    /**
-     * Returns the names of one backend's applications that are being deployed, or are asleep with requests waiting. See
-     * {@link MemberConditions#held}.
-     */
+    /** Returns the names of a backend's applications that are being deployed or woken up. */
     List<String> held(String handle, DrainRequest request) {
         List<String> names = new ArrayList<>();
         endpoints.usage(handle, request.holds().keySet()).forEach((name, found) -> {
@@ -63,8 +60,8 @@ record UsageAnswers(MemberReports endpoints, Function<String, Map<String, Versio
     }
 
     /**
-     * Builds the traffic report for each application named in a backend's drain request. If the backend is deploying an
-     * application, this also probes the new endpoints that get no traffic yet.
+     * Builds a traffic report for each application in a backend's drain request. During a deploy, this method also
+     * sends probes to the new endpoints that are still on standby.
      */
     Map<String, ApplicationUsage> to(String handle, DrainRequest request) {
         Set<String> names = new HashSet<>(request.holds().keySet());

@@ -1,8 +1,10 @@
 /**
- * Reporting of backend conditions. A backend reports the load of its host and which of its applications are draining or
- * unresponsive ({@link io.scrimplb.app.routing.condition.ConditionReports}). A load balancer applies the report to its
- * endpoints without rebuilding the routing table ({@link io.scrimplb.app.routing.condition.MemberConditions}), and
- * responds with the number of requests still in flight.
+ * Status reports from backends to load balancers. A report gives the host's load and lists any draining or unresponsive
+ * applications.
+ *
+ * <p>{@link io.scrimplb.app.routing.condition.ConditionReports} sends the reports. {@link
+ * io.scrimplb.app.routing.condition.MemberConditions} applies them without rebuilding the routing table, and responds
+ * with the number of requests in flight.
  */
 @NullMarked
 package io.scrimplb.app.routing.condition;

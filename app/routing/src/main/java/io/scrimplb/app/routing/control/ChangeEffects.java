@@ -289,8 +289,8 @@ public final class ChangeEffects {
         List<FilterSpec> filters = filters(after, application, own(application));
         List<FilterSpec> oldFilters = filters(before, application, own(application));
         if (!filters.equals(oldFilters)) {
-            // Warn if an application that has no routes yet would lose an access filter, such as a password.
-            // Applications with routes get the same warning from the route simulation in DocumentPreview.
+            // Warn if the application would lose an access restriction, such as a password. Applications with routes
+            // are skipped, because DocumentPreview warns about them.
             if (!application.isEmpty()
                     && known.applications().stream()
                             .noneMatch(one -> one.name().equals(application)

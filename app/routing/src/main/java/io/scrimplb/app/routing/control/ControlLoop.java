@@ -42,22 +42,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Applies events to the proxy. Events are queued in a mailbox and update the registry, from which a new spec is derived
- * and swapped into the proxy. All work runs on a single thread, which survives any exception. Posting an event is
- * thread-safe and does not block.
+ * Keeps the proxy's configuration up to date. The loop applies queued events to the registry, builds a new spec from
+ * the registry, and installs the spec in the proxy. All work runs on one thread, which survives any exception. Posting
+ * an event is thread-safe and does not block.
  */
 public final class ControlLoop implements MembershipEvents, RegistryAccess, AutoCloseable {
     /**
-     * How often the proxy gets a new spec.
+     * How often the proxy may be reconfigured.
      *
-     * @param swapInterval minimum time between two swaps; 0 for none
-     * @param retryInterval time until a failed swap or bind is retried; positive
+     * @param swapInterval the minimum time between two updates; 0 for no limit
+     * @param retryInterval the delay before retrying a failed update or a port that could not be bound; must be
+     *     positive
      */
     public record Timing(Duration swapInterval, Duration retryInterval) {
-        /**
-         * Returns a swap interval of 20 ms and a retry interval of 5 s. A hundred joins in one second thus cause at
-         * most fifty swaps.
-         */
+        /** Returns the default timing: at least 20 ms between updates of the proxy, and 5 s between retries. */
         public static Timing defaults() {
             return new Timing(Duration.ofMillis(20), Duration.ofSeconds(5));
         }
@@ -82,8 +80,8 @@ public final class ControlLoop implements MembershipEvents, RegistryAccess, Auto
     private final AtomicBoolean started = new AtomicBoolean();
 
     /**
-     * Registers this load balancer's own applications, if they were announced before {@code start}. This lets the very
-     * first proxy configuration include them.
+     * Holds any announcement of local applications that arrives before {@code start}. The {@code start} method applies
+     * it, so that the first proxy configuration is complete.
      */
     private volatile Predicate<Registry> ownAtStart = known -> false;
 
@@ -100,7 +98,7 @@ public final class ControlLoop implements MembershipEvents, RegistryAccess, Auto
 
     private Set<String> unbound = Set.of();
     private Map<String, Claims> certificateHosts = Map.of();
-    /** The messages last sent to each backend about the rejected parts of its announcement, by member ID. */
+    /** The latest rejection messages sent to each backend, keyed by member ID. */
     private Map<String, List<String>> refusals = Map.of();
 
     /** Futures to complete once all changes made so far have taken effect. */
@@ -109,9 +107,9 @@ public final class ControlLoop implements MembershipEvents, RegistryAccess, Auto
     private volatile ControlStatus status = ControlStatus.EMPTY;
 
     /**
-     * @param registry the registry, which no other thread may use afterwards
+     * @param registry from now on, only this loop may use the registry
      * @param output receives the results
-     * @param timing the swap and retry intervals
+     * @param timing how often to reconfigure the proxy, and how soon to retry
      * @param clock the registry's clock
      */
     public ControlLoop(Registry registry, ControlOutput output, Timing timing, Clock clock) {
@@ -124,15 +122,15 @@ public final class ControlLoop implements MembershipEvents, RegistryAccess, Auto
     }
 
     /**
-     * Applies the first spec on the calling thread, then starts the control thread. Events may be posted before this
-     * call.
+     * Applies the initial proxy configuration on the calling thread, then starts the control thread. Events may be
+     * posted before this call.
      *
      * @param policy the initial policy
-     * @param savedBackends backends saved by a previous run, which are served until the cluster provides newer
+     * @param savedBackends the backends known before the restart. They are used until the cluster provides newer
      *     information
-     * @param leased applications that were announced without a backend process
+     * @param leased the endpoints registered through the admin API
      * @param material the certificates for TLS listeners
-     * @return the parts of the spec that the proxy could not apply, such as a port that is in use
+     * @return the errors from applying the configuration, such as a port that is in use
      * @throws IllegalStateException if the loop has already been started
      */
     public List<SpecProblem> start(
@@ -148,10 +146,10 @@ public final class ControlLoop implements MembershipEvents, RegistryAccess, Auto
         registry.staticApplications(staticApplications);
         registry.restore(savedBackends);
         registry.restoreLeased(leased);
-        // Register this load balancer's own applications before the first spec is built. Otherwise they would seem to
-        // have disappeared, and the paths of those with access filters would be blocked.
+        // Register this load balancer's own applications before building the first spec. Otherwise the registry would
+        // treat these applications as gone, and would block their protected paths.
         var unused = ownAtStart.test(registry);
-        // Set the certificates before the first spec, so that no client gets a self-signed certificate unnecessarily.
+        // Load the certificates before configuring the proxy, or the first clients would get a self-signed certificate.
         registry.material(material);
         List<SpecProblem> problems = swap();
         publish();
@@ -176,15 +174,15 @@ public final class ControlLoop implements MembershipEvents, RegistryAccess, Auto
         long now = clock.millis();
         Announcement received = announcement.receivedAt(now, now);
         if (started.get()) {
-            // Queue this announcement in order with those of other members, so that an application can move from this
-            // load balancer to a backend without downtime.
+            // Queue our own announcement like any other, to preserve the order. Reordering could cause downtime when an
+            // application moves from this load balancer to a backend.
             mailbox.post(new Mailbox.RegistryEvent(known -> known.self(self, ports)));
             mailbox.announced(self, received, Registry.OWN);
         } else {
             Predicate<Registry> own = known -> known.self(self, ports) | known.announced(self, received, Registry.OWN);
             ownAtStart = own;
-            // Also queue the announcement, in case a concurrent start() has already read ownAtStart. The queued event
-            // is handled before any client is admitted.
+            // start() may be running concurrently and may have missed the assignment above, so post an event too. The
+            // event is handled before any client is accepted.
             mailbox.post(new Mailbox.RegistryEvent(own));
         }
     }
@@ -205,7 +203,7 @@ public final class ControlLoop implements MembershipEvents, RegistryAccess, Auto
     /**
      * Replaces the static applications after a reload; see {@link Registry#staticApplications(List, boolean)}.
      *
-     * @return a future as described in {@link #change}
+     * @return a future that completes when the change has taken effect; see {@link #change}
      */
     public CompletableFuture<ControlStatus> staticApplications(List<StaticBackend> applications, boolean complete) {
         List<StaticBackend> copy = List.copyOf(applications);
@@ -215,7 +213,7 @@ public final class ControlLoop implements MembershipEvents, RegistryAccess, Auto
     /**
      * Replaces the operator's policy after a reload; see {@link Registry#policy}.
      *
-     * @return a future as described in {@link #change}
+     * @return a future that completes when the change has taken effect; see {@link #change}
      */
     public CompletableFuture<ControlStatus> policy(RegistryPolicy policy) {
         return change(known -> known.policy(policy));
@@ -229,11 +227,10 @@ public final class ControlLoop implements MembershipEvents, RegistryAccess, Auto
     /**
      * Submits a change to the registry.
      *
-     * @param change makes the change and returns whether the desired state may have changed. It runs on the control
-     *     thread, so it must not block
-     * @return a future that completes on the control thread once the change has taken effect, which may require
-     *     retrying a failed swap. It fails if {@code change} throws, and never completes if the control thread exits
-     *     first
+     * @param change modifies the registry, and returns whether the proxy may need an update. Runs on the control thread
+     *     and must not block
+     * @return a future that completes on the control thread once the proxy has been updated, possibly after retries.
+     *     The future fails if {@code change} throws, and never completes if the control thread exits first
      */
     @Override
     public CompletableFuture<ControlStatus> change(Predicate<Registry> change) {
@@ -260,8 +257,8 @@ public final class ControlLoop implements MembershipEvents, RegistryAccess, Auto
     }
 
     /**
-     * Applies the current spec again, although it has not changed. Extensions add their own data, such as logins, each
-     * time a spec is applied, so call this when that data changes.
+     * Reconfigures the proxy even if the spec is unchanged. Extensions add settings, such as logins, while the spec is
+     * being applied. An extension calls this method when its settings change.
      */
     public void applyAgain() {
         mailbox.post(new Mailbox.RegistryEvent(known -> {

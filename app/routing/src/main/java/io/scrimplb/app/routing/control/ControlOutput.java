@@ -39,13 +39,13 @@ public interface ControlOutput {
     default void memberChanged(MemberChange change) {}
 
     /**
-     * Receives the members' handles. A handle is the name of a member in the proxy's specs.
+     * Reports each member's handle, the name that identifies it in the proxy's specs.
      *
-     * <p>This is called before {@link #apply}, so that state already reported by a new member, such as draining, can
-     * take effect before its first request.
+     * <p>Called before {@link #apply}, so that a new member's state (such as draining) takes effect before it can
+     * receive requests.
      *
-     * @param handles the handles, by member ID; usually unchanged since the previous call
-     * @param machineNames the names of the members' machines, by handle
+     * @param handles maps member IDs to handles; usually unchanged since the previous call
+     * @param machineNames maps handles to machine names
      */
     default void handlesKnown(Map<String, String> handles, Map<String, String> machineNames) {}
 
@@ -59,19 +59,18 @@ public interface ControlOutput {
     default void certificateHosts(Map<String, Claims> hosts) {}
 
     /**
-     * Receives the backends to save, so that their applications can be served immediately after a restart.
+     * Reports the current backends, so that they can be saved and used right after a restart.
      *
-     * @param backends all backends to save; usually unchanged since the previous call
-     * @param complete whether all applications in the cluster are known and applied, and at least one has a route and
-     *     an endpoint
+     * @param backends all backends; usually unchanged since the previous call
+     * @param complete whether the proxy knows all of the cluster's applications and can serve at least one
      */
     default void backendsKnown(List<SavedBackend> backends, boolean complete) {}
 
     /**
-     * Called when the rejected parts of a backend's announcement change.
+     * Reports why parts of a backend's announcement were rejected. Called whenever the reasons change.
      *
      * @param memberId the backend's ID
-     * @param lines one line per problem; empty if the whole announcement is accepted
+     * @param lines one line per problem; empty if nothing is rejected
      */
     default void refused(String memberId, List<String> lines) {}
 

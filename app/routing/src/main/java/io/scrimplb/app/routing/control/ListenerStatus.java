@@ -5,19 +5,16 @@ import io.scrimplb.membership.AddressText;
 import java.net.InetSocketAddress;
 
 /**
- * A listener as the status shows it.
+ * The status of a listener.
  *
- * @param protocol {@code http}, {@code https}, {@code http3}, {@code redirect} (to https), {@code tcp} or {@code udp}
- * @param bound whether it is open
+ * @param protocol {@code http}, {@code https}, {@code http3}, {@code redirect} (to HTTPS), {@code tcp} or {@code udp}
+ * @param bound whether the port is open
  */
 public record ListenerStatus(ListenPort port, InetSocketAddress address, String protocol, boolean bound) {
-    /**
-     * The protocol shown for the UDP port that accompanies an HTTPS listener. In metrics, the traffic on that port is
-     * counted under the HTTPS listener.
-     */
+    /** The protocol name shown for an HTTPS listener's UDP port. Metrics do not list this port separately. */
     public static final String HTTP3 = "http3";
 
-    /** Returns the name, such as {@code 443} or {@code 51820/udp}, which is also the metric label {@code listener}. */
+    /** Returns the listener's name, such as {@code 443} or {@code 51820/udp}. Metrics use the same name. */
     public String name() {
         return port.toString();
     }

@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class Mailbox {
     /**
-     * Maximum number of queued cluster problems. Further problems are dropped, which only loses lines on the status
-     * page.
+     * Maximum number of queued cluster problems. Dropping the excess is harmless, because the problems are only
+     * displayed on the status page.
      */
     private static final int MAX_CLUSTER_PROBLEMS = 100;
 
@@ -29,7 +29,7 @@ final class Mailbox {
 
     record ViewEvent(ClusterView view) implements Event {}
 
-    /** @param change returns whether the desired state may have changed */
+    /** @param change modifies the registry, and returns true if the proxy's configuration may need an update */
     record RegistryEvent(Predicate<Registry> change) implements Event {}
 
     record MaterialEvent(TlsMaterial material) implements Event {}
@@ -60,8 +60,8 @@ final class Mailbox {
 
     void view(ClusterView view) {
         synchronized (lock) {
-            // A member's new announcement normally replaces its queued one in place. Prevent that for the announcements
-            // queued so far, or a later announcement would be handled before this view.
+            // A queued announcement is normally overwritten in place when a newer one arrives. Disable that for the
+            // announcements already queued, or later announcements would be processed before this view.
             announcements.values().forEach(event -> event.overtaken = true);
             post(new ViewEvent(view));
         }
@@ -129,8 +129,8 @@ final class Mailbox {
     }
 
     /**
-     * Like {@link #take(long)}, but leaves announcements in the mailbox. Used while the control thread is throttled, so
-     * that repeated announcements from one member collapse into the latest.
+     * Removes and returns all events except announcements; see {@link #take(long)}. Used while announcement processing
+     * is throttled. Announcements do not pile up, because only the newest per member is kept.
      */
     @Nullable
     List<Event> takeOthers(long timeoutNanos) throws InterruptedException {

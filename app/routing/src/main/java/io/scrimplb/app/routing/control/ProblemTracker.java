@@ -45,12 +45,15 @@ final class ProblemTracker {
         notFound.report(ClusterProblems.toProblem(problem).withSince(now));
     }
 
-    /** Clears the reports that no cluster was found at a seed address. Called when another load balancer has joined. */
+    /**
+     * Clears all problems of the kind "no cluster found at this seed address". Called when another load balancer has
+     * joined.
+     */
     void found() {
         notFound.set(List.of());
     }
 
-    /** Replaces the proxy's problems, which describe the parts of the latest spec that it could not apply. */
+    /** Records which parts of the latest spec the proxy could not apply. Replaces the previous list. */
     void fromProxy(List<SpecProblem> problems, Instant now) {
         fromProxy = problems.stream()
                 .map(problem -> toProblem(problem).withSince(now))

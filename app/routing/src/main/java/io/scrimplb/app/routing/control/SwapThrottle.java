@@ -68,8 +68,8 @@ final class SwapThrottle {
     }
 
     /**
-     * Returns the nanoseconds until the control thread is back within its CPU budget, or 0 if it already is.
-     * Announcements from members are delayed for that long.
+     * Returns how many nanoseconds the control thread must pause to stay within its CPU budget, or 0. Members'
+     * announcements wait during the pause.
      */
     long pauseLeft(long now) {
         return Math.max(0, -credit(now) * SHARE);

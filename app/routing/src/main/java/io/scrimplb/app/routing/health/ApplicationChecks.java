@@ -40,16 +40,16 @@ public final class ApplicationChecks implements AutoCloseable {
     private static final Duration MAX_INTERVAL = Duration.ofSeconds(1);
 
     /**
-     * Timeout for an application's first response, used if it has no health check. It allows time for the application
-     * to load its code.
+     * How long to wait for the first response from an application that has no health check. The application may still
+     * have to load its code.
      */
     private static final Duration FIRST_RESPONSE = Duration.ofSeconds(10);
 
     private static final List<StatusRange> NO_SERVER_ERROR = List.of(new StatusRange(100, 499));
 
     /**
-     * The status codes showing that an application has started. They exclude 502 to 504, which a front-end server
-     * returns while the application behind it is still starting.
+     * Any status except 502, 503 and 504 shows that an application has started. Those three may come from a reverse
+     * proxy that is still waiting for the application.
      */
     private static final List<StatusRange> STARTED = List.of(new StatusRange(100, 501), new StatusRange(505, 999));
 
@@ -93,7 +93,7 @@ public final class ApplicationChecks implements AutoCloseable {
         return running;
     }
 
-    /** Sets the names of the applications that are stopped deliberately, and suspends their periodic checks. */
+    /** Sets which applications have been stopped on purpose. They get no periodic health checks. */
     public synchronized void hold(Set<String> applications) {
         if (!applications.equals(held)) {
             held = Set.copyOf(applications);
@@ -102,12 +102,10 @@ public final class ApplicationChecks implements AutoCloseable {
     }
 
     /**
-     * Checks once whether an application is ready for requests. An open port is not enough, because many servers open
-     * their port before they are ready. If an HTTP application has no {@code health} path, the check therefore requests
-     * its first routed path.
+     * Runs a single readiness check. For HTTP applications, an open port is not enough, so a request is sent. The
+     * request goes to the configured health check path, or by default to the first route's path.
      *
-     * @param strict whether any 5xx status fails the check, instead of only 502 to 504. Ignored if the application has
-     *     a {@code health} path
+     * @param strict true to fail on any 5xx status, false to fail only on 502 to 504. Applies only to the default path
      * @return a future that never completes exceptionally
      */
     public synchronized CompletableFuture<CheckResult> checkOnce(
@@ -132,8 +130,8 @@ public final class ApplicationChecks implements AutoCloseable {
     }
 
     /**
-     * Returns the default path for a health check: the application's first routed path, after applying its rewrite
-     * filters. Checks bypass the proxy, so without the rewrite even a healthy application could respond with 404.
+     * Returns the default health check path, which is based on the application's first route. Health checks bypass the
+     * proxy, so this method applies any path rewrite itself.
      */
     private static String firstPath(Application application, UpstreamSpec upstream) {
         String first = application.paths().get(0);

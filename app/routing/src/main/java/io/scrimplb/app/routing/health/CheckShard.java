@@ -20,27 +20,27 @@ public final class CheckShard {
 
     private final long self;
     /**
-     * ID hashes of the load balancers with which this one divides the health checks. Normally these are all the others.
-     * An orchestrator that has been assigned work lists only the other such orchestrators here.
+     * The hashed IDs of the load balancers with which we divide the health checks. Normally these are all other load
+     * balancers. An active orchestrator divides the checks only with other active orchestrators.
      */
     private final long[] peers;
     /**
-     * ID hashes of the load balancers that are left out of {@code peers} because they run no orchestrator. They do not
-     * notice when an orchestrator stops working, so they check only their usual endpoints.
+     * The hashed IDs of load balancers without an orchestrator, excluding any in {@code peers}. These load balancers
+     * cannot detect that an orchestrator has failed, so they never take over its health checks.
      */
     private final long[] outsiders;
-    /** ID hashes of the orchestrators that are still in the cluster but have stopped sending heartbeats. */
+    /** The hashed IDs of orchestrators that have stopped sending heartbeats but are still cluster members. */
     private final long[] silent;
 
     /**
-     * Determines which endpoints this load balancer health-checks.
+     * Determines which endpoints this load balancer checks.
      *
-     * <p>When an orchestrator stops sending heartbeats, the {@code workers} divide its endpoints among themselves. They
-     * keep all their own endpoints too, so none goes unchecked when load balancers disagree about who is alive.
+     * <p>If an orchestrator stops sending heartbeats, its endpoints move to the remaining orchestrators. All other
+     * assignments stay the same, so no endpoint goes unchecked when load balancers disagree about who is alive.
      *
      * @param others IDs of the other load balancers
      * @param orchestrators IDs of the load balancers known to run an orchestrator
-     * @param workers IDs of the orchestrators that have been assigned work; empty if there is no master
+     * @param workers IDs of the orchestrators that receive work from the master; empty if there is no master
      */
     CheckShard(String self, List<String> others, Set<String> orchestrators, Set<String> workers) {
         Predicate<String> peer = id -> !workers.contains(self) || workers.contains(id);
@@ -57,8 +57,7 @@ public final class CheckShard {
     /** Returns whether this load balancer is responsible for checking an endpoint. */
     boolean includes(EndpointKey endpoint) {
         if (endpoint.member().equals(EndpointSpec.STATIC_MEMBER)) {
-            // Always check a static endpoint here. It comes from this load balancer's own configuration, so the peers
-            // may not know about it.
+            // Each load balancer checks its own static endpoints, because its peers may not know about them.
             return true;
         }
         // Omit the host, because load balancers may reach the same endpoint at different addresses.

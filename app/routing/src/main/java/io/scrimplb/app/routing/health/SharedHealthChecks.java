@@ -14,9 +14,10 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Distributes health checks across the load balancers of the cluster, and notifies the peers of unhealthy endpoints. A
- * notified peer checks the endpoint itself and trusts only its own result, so a lost message or a departed load
- * balancer leaves no stale state. Thread-safe and non-blocking.
+ * Distributes health checks across the load balancers of the cluster. Thread-safe and non-blocking.
+ *
+ * <p>A load balancer that finds an unhealthy endpoint tells its peers. Each peer then checks the endpoint itself, and
+ * trusts only its own result. Lost messages or failed load balancers therefore leave no stale results behind.
  */
 public final class SharedHealthChecks implements Feature {
 
@@ -42,8 +43,8 @@ public final class SharedHealthChecks implements Feature {
     }
 
     /**
-     * Divides the health checks again when the set of live load balancers changes. A load balancer loses its checks as
-     * soon as it is suspected of having failed.
+     * Redistributes the health checks among the live load balancers. Peers that are suspected of having failed are left
+     * out.
      */
     private synchronized void viewChanged(PeerView view) {
         String own = view.self().id();
@@ -56,12 +57,11 @@ public final class SharedHealthChecks implements Feature {
     }
 
     /**
-     * Redistributes the health checks when the orchestrators' work assignment changes. If an orchestrator is no longer
-     * assigned work, the remaining workers take over its checks immediately, without waiting for the cluster's failure
-     * detection.
+     * Redistributes the health checks when the set of active orchestrators changes. Checks move away from an inactive
+     * orchestrator immediately, even if it is still a cluster member.
      *
      * @param allOrchestrators IDs of the load balancers known to run an orchestrator
-     * @param withShare IDs of the workers and the master; empty if there is no master
+     * @param withShare IDs of the active orchestrators, including the master; empty if there is no master
      */
     public synchronized void follow(Set<String> allOrchestrators, Set<String> withShare) {
         if (!allOrchestrators.equals(orchestrators) || !withShare.equals(workers)) {
@@ -76,8 +76,8 @@ public final class SharedHealthChecks implements Feature {
     }
 
     private void received(Member from, String name) {
-        // Recheck the endpoint that the peer reports as unhealthy. endsWith() is only a cheap prefilter, which matters
-        // when a failed host triggers many of these messages.
+        // Recheck the endpoint that the peer reported as unhealthy. The endsWith() test is only an optimization,
+        // because one failed host can cause many reports.
         checks.doubt(endpoint ->
                 name.endsWith(endpoint.upstream()) && describe(endpoint).equals(name));
     }
@@ -89,8 +89,8 @@ public final class SharedHealthChecks implements Feature {
     }
 
     /**
-     * Returns the identifier of an endpoint for use in messages. It omits the host, which peers may know by a different
-     * address.
+     * Identifies an endpoint in messages to peers. The IP address is omitted because it can differ between load
+     * balancers.
      */
     private static String describe(EndpointKey endpoint) {
         return endpoint.member() + ":" + endpoint.address().getPort() + " " + endpoint.upstream();

@@ -38,11 +38,11 @@ final class LeaseCodec {
     /**
      * The JSON form of leases and tombstones. A tombstone records that a lease has ended.
      *
-     * <p>Each tombstone carries its remaining lifetime. If copies started with a fresh lifetime, load balancers would
-     * pass tombstones back and forth forever.
+     * <p>Each tombstone is sent with its remaining lifetime. Otherwise the receiver would restart the countdown, and
+     * tombstones would circulate forever.
      *
      * @param ended the version of each tombstone, by ID
-     * @param forgetIn the remaining lifetime of each tombstone, by ID; omitted if the full lifetime remains
+     * @param forgetIn the remaining lifetime of each tombstone, by ID; defaults to the full lifetime
      */
     private record Document(
             int v,
@@ -57,9 +57,10 @@ final class LeaseCodec {
     private record Entry(String id, long version, Duration lengthMs, long leftMs, String by, JsonNode told) {}
 
     /**
-     * Encodes leases and tombstones as JSON.
+     * Encodes active and ended leases as JSON.
      *
-     * @param reached translates each address for the reader, for example from loopback to this host's cluster address
+     * @param reached converts each address to one that the receiver can reach. For example, a loopback address becomes
+     *     this host's cluster address
      */
     String write(List<LeaseEntry> entries, UnaryOperator<InetAddress> reached, long now) {
         Document document = new Document(VERSION, new ArrayList<>(), new HashMap<>(), new HashMap<>());
@@ -111,8 +112,7 @@ final class LeaseCodec {
         Announcement announcement =
                 new Announcement(0, reached.apply(known.address()).getHostAddress(), List.of(known.application()));
         MemberFacts facts = known.facts().at(known.facts().address().map(reached));
-        // Derive a synthetic member ID from the lease ID. The lease is encoded as a RelayedAnnouncement, which requires
-        // one.
+        // A RelayedAnnouncement needs a member ID, so derive one from the lease ID.
         String member = UUID.nameUUIDFromBytes(lease.id().getBytes(StandardCharsets.UTF_8))
                 .toString();
         JsonNode told = announcements.toTree(new WireMessage.RelayedAnnouncement(member, announcement, facts));

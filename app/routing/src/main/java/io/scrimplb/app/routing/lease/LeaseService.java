@@ -35,12 +35,13 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Accepts applications that servers announce without a backend process, replicates them to the other load balancers,
- * and removes them when their lease ends. All work runs on a single thread. Thread-safe; only {@link #start} and {@link
- * #close} block.
+ * Lets servers register applications through the admin API, without running a backend. Each registration is a lease,
+ * which expires unless renewed. Leases are replicated to the other load balancers.
+ *
+ * <p>Thread-safe. All work runs on one thread, and only {@link #start} and {@link #close} block.
  */
 public final class LeaseService implements Feature {
-    /** The minimum lease duration, which tolerates a missed renewal if renewals are sent every second. */
+    /** The minimum lease duration. It is long enough that a server renewing every second can miss a renewal. */
     public static final Duration MIN_LENGTH = Duration.ofSeconds(5);
 
     public static final Duration MAX_LENGTH = Duration.ofHours(1);
@@ -48,8 +49,8 @@ public final class LeaseService implements Feature {
     private static final long SHARE_SECONDS = 10;
 
     /**
-     * How long the response to an announcement waits for the endpoint's health check. A check times out after 2 s by
-     * default.
+     * How long to wait for a new endpoint's health check before answering the API client. This exceeds the default
+     * check timeout of 2 seconds.
      */
     private static final Duration CHECK = Duration.ofSeconds(3);
     /**
@@ -59,8 +60,8 @@ public final class LeaseService implements Feature {
     private static final Duration CHECK_AGAIN = Duration.ofMillis(500);
 
     /**
-     * How long to wait for the load balancers to confirm that a change is saved. Renewals use {@link #CHECK_AGAIN}
-     * instead.
+     * How long to wait for the load balancers to confirm that a change is saved. Renewals use a shorter timeout, {@link
+     * #CHECK_AGAIN}.
      */
     private static final Duration STORE_WAIT = Duration.ofSeconds(3);
 
@@ -136,10 +137,7 @@ public final class LeaseService implements Feature {
         return table.leases().stream().map(Lease::endpoint).toList();
     }
 
-    /**
-     * Returns the restored endpoints so that they can be served immediately. Must be called only once, after {@link
-     * #start}.
-     */
+    /** Returns the endpoints that were loaded from disk at startup. Call this only once, after {@link #start}. */
     public List<LeasedEndpoint> takeRestored() {
         List<LeasedEndpoint> taken = restored;
         restored = List.of();
@@ -185,8 +183,9 @@ public final class LeaseService implements Feature {
     }
 
     /**
-     * Predicts what an announcement would disrupt, such as taking a route from another application, so that the
-     * operator can be asked to confirm. Reports no effects for an unchanged renewal or for a tenant's announcement.
+     * Previews the side effects of an announcement, so that the operator can confirm them. For example, the
+     * announcement might take a route from another application. The preview is empty for tenants and for renewals that
+     * change nothing.
      */
     public CompletableFuture<Effects> effectsOf(LeaseRequest request) {
         return onWorker(() -> {
@@ -214,10 +213,10 @@ public final class LeaseService implements Feature {
     }
 
     /**
-     * Returns the status of a lease after waiting for it to be routed and health-checked. Does not wait for a renewal
-     * whose endpoint is already known to be healthy.
+     * Returns a future for a lease's status. The future completes after the routes are installed and a health check has
+     * run. Renewals of a healthy endpoint skip this wait.
      *
-     * @param known whether this is a renewal that leaves the endpoint unchanged
+     * @param known whether this is a renewal with no changes
      */
     private CompletableFuture<LeaseView> tried(Lease lease, boolean known) {
         LeaseView present = view(lease, control.status());
@@ -240,7 +239,7 @@ public final class LeaseService implements Feature {
     private CompletableFuture<Boolean> checked(LeaseView lease, Duration limit) {
         CompletableFuture<Boolean> answer = new CompletableFuture<>();
         if (lease.routes().isEmpty() || !lease.application().protocol().usesTcp()) {
-            // Unrouted endpoints and UDP endpoints have no health checks.
+            // No health check runs for a lease that has no routes or that uses UDP.
             answer.complete(false);
         } else {
             checks.checkNow(endpoint -> endpoint.member().equals(lease.id()), last -> answer.complete(true));
@@ -249,12 +248,12 @@ public final class LeaseService implements Feature {
     }
 
     /**
-     * Ends the leases of an application immediately.
+     * Cancels an application's leases.
      *
-     * @param application the application's name, optionally with a version suffix to select only that version
-     * @param address the address of the endpoints
-     * @param claims the caller's rights. A limited token can only end leases that were created with the same rights
-     * @return a future for the IDs of the ended leases, which completes once the removal is applied locally and saved
+     * @param application the application name. Add a version suffix to select a single version
+     * @param address the IP address of the leased endpoints
+     * @param claims the caller's permissions. If restricted, they must match the permissions of the lease's creator
+     * @return the IDs of the cancelled leases. The future completes after the change is applied locally and saved
      */
     public CompletableFuture<Stored<List<String>>> end(String application, InetAddress address, Claims claims) {
         return onWorker(() -> {
@@ -331,7 +330,7 @@ public final class LeaseService implements Feature {
         private void apply(String id, Predicate<Registry> change) {
             CompletableFuture<ControlStatus> inForce = control.change(change);
             applied.put(id, inForce);
-            // Remove the completed future, or each lease would retain a status snapshot of all applications.
+            // A completed future holds a status snapshot of all applications, so remove it to free the memory.
             inForce.whenComplete((status, failure) -> worker.execute(() -> applied.remove(id, inForce)));
         }
     }

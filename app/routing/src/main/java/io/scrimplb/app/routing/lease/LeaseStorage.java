@@ -25,12 +25,14 @@ final class LeaseStorage implements TableStorage<LeaseEntry> {
     private static final Duration BATCH = Duration.ofMillis(50);
 
     /**
-     * The delay between renewing a lease and rewriting the lease file. Rewriting keeps the file's timestamp recent,
-     * which matters because a restarted process ignores an old file.
+     * How soon the lease file is rewritten after a renewal. The file needs a recent timestamp, or it will be ignored
+     * after a restart.
      */
     private static final Duration REFRESH = Duration.ofSeconds(15);
 
-    /** Maximum number of records of ended leases (tombstones) in the file. Each takes up to 150 characters. */
+    /**
+     * Maximum number of tombstones in the lease file. A tombstone marks an ended lease and takes up to 150 characters.
+     */
     private static final int SAVED_TOMBSTONES = 2_000;
 
     private final LeaseTable table;
@@ -48,7 +50,7 @@ final class LeaseStorage implements TableStorage<LeaseEntry> {
     private Worker.@Nullable Scheduled refresh;
     private Worker.Scheduled expiry = Worker.Scheduled.NONE;
 
-    /** @param reached given a host's address, returns the address that other load balancers use to reach that host */
+    /** @param reached translates a host's address into an address that other load balancers can reach */
     LeaseStorage(
             LeaseTable table, LeaseCodec codec, SavedLeases file, UnaryOperator<InetAddress> reached, Worker worker) {
         this.table = table;
@@ -123,8 +125,8 @@ final class LeaseStorage implements TableStorage<LeaseEntry> {
     }
 
     /**
-     * Resets the timer for the next lease to expire, and schedules a write if there are unsaved changes. Call this
-     * after modifying the {@code LeaseTable} directly.
+     * Reschedules the lease expiry timer. Also schedules a write if there are unsaved changes. Call this after
+     * modifying the {@code LeaseTable} directly.
      */
     void changed() {
         expiry.cancel();
@@ -148,7 +150,11 @@ final class LeaseStorage implements TableStorage<LeaseEntry> {
         }
     }
 
-    /** @param last whether the process is stopping, in which case each lease is saved with only its remaining time */
+    /**
+     * Saves the leases, normally with their full lifetimes.
+     *
+     * @param last true at shutdown, to save the remaining lifetimes instead
+     */
     void write(boolean last) {
         long now = worker.nanoTime();
         List<LeaseEntry> entries = new ArrayList<>();

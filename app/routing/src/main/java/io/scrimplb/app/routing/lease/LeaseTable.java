@@ -22,12 +22,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The leases known to this load balancer. When tables are merged, the higher version of a lease wins, so all load
- * balancers converge regardless of the order or number of merges. An ended lease leaves a temporary tombstone, which
- * prevents a peer that missed the end from restoring the lease.
+ * The leases known to this load balancer. Performs no I/O. Not thread-safe.
  *
- * <p>Versions are {@link HybridClock} timestamps, so a load balancer assigns a higher version even if it missed the
- * previous renewal. Expiry does not depend on any wall clock. This class performs no I/O and is not thread-safe.
+ * <p>When tables are merged, the newest version of each lease wins, so all load balancers converge. Versions are {@link
+ * HybridClock} timestamps. Expiry does not depend on the wall clock.
+ *
+ * <p>An ended lease leaves a temporary tombstone, so that an outdated peer cannot bring the lease back.
  */
 final class LeaseTable {
     /** Maximum number of leases, which is enough for a large fleet of servers. */
@@ -45,16 +45,16 @@ final class LeaseTable {
      */
     static final int MAX_CHARS = 2_700_000;
     /**
-     * The applications' heap budget is divided by this number to get the size limit for all leases, in characters. A
-     * character costs about four bytes of heap, so leases use at most an eighth of that budget.
+     * The application heap budget is divided by this value to get the character limit for leases. At about 4 bytes per
+     * character, leases can use 1/8 of the budget.
      */
     private static final int HEAP_BYTES_PER_CHAR = 32;
     /** Maximum number of tombstones. The oldest are evicted first. */
     static final int MAX_ENDED = 2 * MAX_LEASES;
 
     /**
-     * Maximum encoded size of all leases in characters: {@link #MAX_CHARS}, or less on a small heap. One tenant may use
-     * a quarter of it, and all tenants together three quarters, which leaves room for the operator.
+     * Maximum total size of the encoded leases: {@link #MAX_CHARS}, or less on a small heap. A quarter is reserved for
+     * the operator. No single tenant may use more than a quarter.
      */
     private final long maxChars;
 
@@ -194,7 +194,7 @@ final class LeaseTable {
         return shortest.subList(0, count);
     }
 
-    /** Ends a lease at once, and returns the tombstone that ends it on the other load balancers. */
+    /** Ends a lease at once, and returns the tombstone to send to the other load balancers. */
     Ended end(String id, long now) {
         Ended tombstone = Ended.at(now, id, nextVersion(id));
         close(tombstone);
@@ -227,8 +227,8 @@ final class LeaseTable {
         if (known == null ? leases.size() < 2 * MAX_LEASES : other.version() > known.version()) {
             put(other);
         } else if (known != null && other.version() == known.version() && other.endNanos() - known.endNanos() < 0) {
-            // Keep the earlier expiry time of two copies of the same lease. Peers send the remaining time, so network
-            // delay can only make a copy expire too late.
+            // We already have this version of the lease. Keep the earlier of the two expiry times, because network
+            // delay can only make a received expiry time too late.
             leases.put(
                     other.id(),
                     new Lease(known.endpoint(), known.length(), known.version(), known.by(), other.endNanos()));
@@ -292,8 +292,8 @@ final class LeaseTable {
         chars.remove(id);
         Lease over = leases.remove(id);
         if (over != null) {
-            // Tell the listener whether the lease was ended explicitly or simply expired. Only an explicit end
-            // increases the version.
+            // A tombstone with a higher version means that the lease was ended explicitly. Expiry leaves the version
+            // unchanged.
             changes.ended(id, tombstone.version() > over.version());
         }
         unsaved = true;

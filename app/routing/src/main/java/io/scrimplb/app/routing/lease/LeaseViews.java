@@ -21,8 +21,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Describes leases for the admin API. Because health checks are distributed across the load balancers, each load
- * balancer tells its peers when an endpoint last passed a check. Not thread-safe.
+ * Builds the lease descriptions for the admin API. They include health check results from all load balancers, because
+ * each load balancer checks only some endpoints. Not thread-safe.
  */
 final class LeaseViews {
     /** Tells other load balancers how long ago the endpoint of a lease last passed a health check. */
@@ -30,8 +30,8 @@ final class LeaseViews {
 
     private final HealthChecks checks;
     /**
-     * When each endpoint last passed a peer's health check, by lease ID. The times are on this process's monotonic
-     * clock.
+     * The time of the last successful health check by another load balancer, keyed by lease ID. Times use this
+     * process's monotonic clock.
      */
     private final Map<String, Long> elsewhere = new HashMap<>();
 
@@ -107,8 +107,8 @@ final class LeaseViews {
     }
 
     /**
-     * Returns this load balancer's recently passed checks, to be sent to its peers. Also discards the results for
-     * leases that have ended.
+     * Returns the recent successful health checks, for sharing with the peers. Also forgets the results of expired
+     * leases.
      */
     List<PassedCheck> answered(Collection<Lease> leases, long now, long maxAgeNanos) {
         Map<String, Lease> byId = leases.stream().collect(Collectors.toMap(Lease::id, lease -> lease));

@@ -39,7 +39,11 @@ public final class SavedLeases {
         this.clock = clock;
     }
 
-    /** @param withTokens whether the join tokens with which leases were announced are still valid */
+    /**
+     * The leases saved before the last restart, as JSON text.
+     *
+     * @param withTokens whether join tokens from before the restart are still valid
+     */
     record Content(String text, boolean withTokens) {}
 
     /** Returns the content saved by a previous run, or empty if the file is missing or too old. */

@@ -9,7 +9,7 @@ import java.nio.file.Path;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
-/** Creates the servers for applications that consist of a directory. The module {@code files} implements it. */
+/** A factory for servers that serve an application from a directory. Implemented by the {@code files} module. */
 @FunctionalInterface
 public interface DirectoryServers {
     /**
@@ -34,9 +34,9 @@ public interface DirectoryServers {
     };
 
     /**
-     * Creates the server of one application. Does not touch the disk.
+     * Creates the server for one application. Does not touch the disk.
      *
-     * @param held whether the application is stopped on purpose, or is just starting
+     * @param held returns true while the application is deliberately stopped or is still starting
      */
     LocalServer create(String application, LocalTarget.Directory directory, BooleanSupplier held);
 

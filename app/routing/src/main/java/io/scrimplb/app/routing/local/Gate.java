@@ -29,40 +29,39 @@ final class Gate {
     private static final Logger log = LoggerFactory.getLogger(Gate.class);
 
     /**
-     * Estimated heap per connection, including its parser and an open file. Download data is buffered in the kernel.
+     * Estimated heap usage per connection, including a parser and an open file. File contents need no heap, because the
+     * kernel buffers them.
      */
     private static final long CONNECTION_BYTES = 4 * 1024;
 
     /**
-     * Connection limit for all local applications together. Connections may use a quarter of the heap, which allows
-     * about 2,000 on a backend.
+     * The total connection limit for local applications, sized to use at most a quarter of the heap. On a typical
+     * backend, the limit is about 2,000.
      */
     static final int MAX_CONNECTIONS =
             (int) Math.min(20_000, Runtime.getRuntime().maxMemory() / 4 / CONNECTION_BYTES);
 
     /**
-     * Keeps one application from using up the connection limit that all applications share. An application may have at
-     * most this many open connections for each one that is still available. With a limit of 1,000, for example, it is
-     * stopped at 800, which leaves 200 for the others (dynamic threshold, Choudhury and Hahne 1998).
+     * Keeps one application from using up the shared connection limit. An application may use four times as many
+     * connections as it leaves free, for example 800 out of 1,000 (dynamic threshold, Choudhury and Hahne 1998).
      */
     private static final int SHARE_OF_FREE = 4;
 
     /**
-     * Maximum number of connections from other machines that may wait to be recognized as coming from a load balancer.
-     * They are counted separately from admitted connections, so that unauthorized clients cannot use up the main limit.
+     * Maximum number of remote connections that have not yet been identified as coming from a load balancer. They are
+     * counted separately, so that unauthorized clients cannot crowd out load balancers.
      */
     private static final int MAX_STRANGERS = 64;
 
     /**
-     * Maximum number of loopback connections that may wait to be recognized as coming from a load balancer. Even this
-     * process's own connections may have to wait, because one can be accepted before the connecting side has recorded
-     * it.
+     * Maximum number of loopback connections that have not yet been identified as coming from a load balancer. Our own
+     * connections can briefly count too, because they may be accepted before we have recorded them.
      */
     private static final int MAX_NEIGHBOURS = 1_024;
 
     /**
-     * Limits how long an unrecognized connection is kept open. It is rechecked after delays that double from 1 ms up to
-     * this value, about four seconds in total, and is then closed.
+     * The final delay when rechecking whether a connection comes from a load balancer. The delay starts at 1 ms and
+     * doubles each time. A connection that fails all checks is closed after about four seconds.
      */
     private static final long LAST_PAUSE_MILLIS = 2_048;
 
@@ -84,8 +83,8 @@ final class Gate {
     }
 
     /**
-     * Runs {@code admitted} on the connection's event loop if the connection is admitted, and closes the connection
-     * otherwise.
+     * Accepts or closes a new connection. On acceptance, runs the {@code admitted} callback on the connection's event
+     * loop.
      */
     void enter(String application, Channel connection, Runnable admitted) {
         InetSocketAddress from = (InetSocketAddress) connection.remoteAddress();

@@ -19,8 +19,8 @@ import java.util.stream.Stream;
 public final class LoadBalancerAddresses {
 
     /**
-     * How long a load balancer is still admitted after leaving the cluster. It may still have clients because it is
-     * draining, or because only its cluster link is broken.
+     * How long a load balancer may keep connecting after it has left the cluster. It may still be serving clients, for
+     * example while it drains.
      */
     private static final Duration ABSENT_FOR = Duration.ofMinutes(10);
 
@@ -34,8 +34,8 @@ public final class LoadBalancerAddresses {
     }
 
     /**
-     * Returns the addresses that the other load balancers advertise and the addresses at which this member has reached
-     * them.
+     * Returns all known addresses of the other load balancers. These include both advertised addresses and addresses
+     * that this member has connected to.
      */
     public static Set<InetAddress> of(Membership cluster) {
         Set<InetAddress> addresses = new HashSet<>();
@@ -52,8 +52,8 @@ public final class LoadBalancerAddresses {
     }
 
     /**
-     * Sets the addresses of the load balancers currently in the cluster. If there are none, the previous addresses are
-     * kept, because those load balancers may still forward requests while cut off from the cluster.
+     * Sets the current load balancers' addresses. An empty set is ignored, because load balancers may keep sending
+     * requests after we lose contact with them.
      */
     public synchronized void follow(Set<InetAddress> now) {
         if (!now.isEmpty() && !now.equals(present)) {
@@ -63,12 +63,13 @@ public final class LoadBalancerAddresses {
     }
 
     /**
-     * Returns whether a connection from the address {@code from} to the local address {@code to} should be accepted as
-     * coming from a load balancer.
+     * Returns whether a connection comes from a load balancer and may be accepted.
      *
-     * <p>A backend with tunnels rejects all connections to its public addresses, because its own traffic never arrives
-     * there. Such a connection could mean that another member has announced this backend's port as its own.
+     * <p>A backend with tunnels rejects all connections to its public addresses. Otherwise another member could
+     * announce this backend's port as its own, and reach it through a load balancer.
      *
+     * @param from the remote address
+     * @param to the local address
      * @param hasTunnels whether this backend has tunnels
      */
     public synchronized boolean admits(InetAddress from, InetAddress to, boolean hasTunnels) {
@@ -79,8 +80,8 @@ public final class LoadBalancerAddresses {
         if (present.contains(from) || absent.containsKey(from)) {
             return true;
         }
-        // Also admit connections from this machine if a load balancer runs here. Their source address is either
-        // 127.0.0.1 or the same as their destination address.
+        // If a load balancer runs on this machine, admit local connections too. A connection is local if it comes from
+        // 127.0.0.1, or if its source and destination addresses are equal.
         boolean fromThisMachine = from.equals(to) || from.getHostAddress().equals("127.0.0.1");
         return fromThisMachine
                 && Stream.concat(present.stream(), absent.keySet().stream())

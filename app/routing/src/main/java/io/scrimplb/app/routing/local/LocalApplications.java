@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
 public final class LocalApplications implements Feature {
 
     /**
-     * Decides which connections are accepted. A client that connected directly would bypass the load balancers' filters
-     * and could forge the client address.
+     * Decides which connections to accept. Clients must not connect directly, because they could then bypass the load
+     * balancers' filters and forge their address.
      */
     @FunctionalInterface
     public interface Admission {
@@ -114,8 +114,8 @@ public final class LocalApplications implements Feature {
     }
 
     /**
-     * Returns the directory or socket that is served at {@code address}. If there is none, returns {@code address}
-     * unchanged. Takes no lock.
+     * Returns a display label for an address: the directory or socket served there, or else the address itself. Does
+     * not lock.
      */
     public String label(String address) {
         LocalPorts running = ports;
@@ -134,8 +134,8 @@ public final class LocalApplications implements Feature {
     }
 
     /**
-     * Does nothing, because this process needs its ports to finish its requests after a handover. The new process opens
-     * ports of its own.
+     * Does nothing. The ports must stay open after a handover so that requests in flight can finish. The new process
+     * uses different ports.
      */
     @Override
     public void release() {}

@@ -26,8 +26,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
 /**
- * The port of one local application. Opening and closing it never waits for its event loop, which may be blocked on
- * disk I/O. Thread-safe.
+ * The listening port of one local application. The port's event loop may be blocked on disk I/O, so opening and closing
+ * never wait for the loop. Thread-safe.
  */
 final class LocalPort {
 
@@ -89,8 +89,8 @@ final class LocalPort {
     private Channel listen() throws IOException {
         ServerSocketChannel socket = ServerSocketChannel.open();
         try {
-            // Enable SO_REUSEADDR on the placeholder socket just long enough to bind the listener to the same port. If
-            // it stayed enabled, any process could take the port while nothing is listening.
+            // The placeholder socket reserves the port. The listener can bind to that port only while both sockets have
+            // SO_REUSEADDR. Turn the option off again at once, so that other processes cannot bind too.
             placeholder.setReuseAddress(true);
             try {
                 socket.setOption(StandardSocketOptions.SO_REUSEADDR, true).bind(address, BACKLOG);
@@ -124,8 +124,8 @@ final class LocalPort {
     }
 
     /**
-     * Adds a handler that reports accept failures. It must follow Netty's acceptor, which pauses for a second after a
-     * failure.
+     * Adds a handler that reports failures to accept a connection. It must come after Netty's acceptor, which needs to
+     * see these failures in order to back off.
      */
     private void reportFailures(Channel channel) {
         channel.pipeline().addLast(new ChannelInboundHandlerAdapter() {
@@ -143,8 +143,8 @@ final class LocalPort {
     private void check() {
         Optional<Problem> fault = server.checkPaths();
         fault.ifPresentOrElse(ofPaths::set, ofPaths::clear);
-        // Ignore faults while the application is deliberately stopped or still starting. Otherwise 'failing' would
-        // still be true after it has started, until the next periodic check.
+        // Ignore faults while the application is deliberately stopped or starting. Otherwise it would still be marked
+        // as failing just after it has started.
         failing = !held.getAsBoolean() && (fault.isPresent() || server.isFailing());
         pauseIfStopped();
     }

@@ -31,9 +31,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Manages the ports and event loops of the local applications. Each application does its blocking disk I/O on its own
- * event loop, so a slow disk stalls neither other applications nor any forwarding loop. One additional loop forwards
- * the traffic of all Unix sockets. {@link #serve} and {@link #close} must not be called concurrently.
+ * Manages the ports and event loops of the local applications.
+ *
+ * <p>File servers get separate event loops, so that a slow disk does not stall other traffic. All applications behind
+ * Unix sockets share one further loop.
+ *
+ * <p>{@link #serve} and {@link #close} must not be called concurrently.
  */
 final class LocalPorts {
 
@@ -55,10 +58,10 @@ final class LocalPorts {
     private final Map<Served, LocalPort> current = new ConcurrentHashMap<>();
 
     /**
-     * All open ports by number, including old ports that are about to close.
+     * All open ports by number, including ports that are about to close.
      *
-     * <p>New applications go to the event loop with the fewest ports in this map. Each loop removes its own ports, so a
-     * loop that is stuck on disk I/O keeps looking busy.
+     * <p>New applications are assigned to the event loop with the fewest ports. Counting the closing ports steers
+     * applications away from a loop that is stuck on disk I/O.
      */
     private final Map<Integer, LocalPort> open = new ConcurrentHashMap<>();
 

@@ -23,8 +23,9 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
 /**
- * Relays connections to an application's Unix socket, regardless of their protocol. The socket is connected on the
- * port's event loop, because resolving its path may block on the disk. Both channels then move to the forwarding loop.
+ * Relays connections of any protocol to an application's Unix socket. Connecting to the socket may block on the disk,
+ * so it happens on the event loop that accepted the client. Both channels then move to the event loop that forwards
+ * data.
  */
 final class SocketRelay implements LocalServer {
 
@@ -92,8 +93,8 @@ final class SocketRelay implements LocalServer {
     }
 
     /**
-     * Returns whether the application is stopped. If it was last seen stopped, this tries to connect to its socket to
-     * see whether it is back. Otherwise no test connection is made.
+     * Returns whether the application is stopped. While it is marked as stopped, each call makes a test connection to
+     * detect a restart.
      */
     @Override
     public boolean hasStopped() {

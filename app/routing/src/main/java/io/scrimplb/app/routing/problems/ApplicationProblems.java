@@ -24,28 +24,23 @@ import org.jspecify.annotations.Nullable;
 
 /** Determines which applications are down or degraded, and why. Not thread-safe. */
 final class ApplicationProblems {
-    /**
-     * How long an application is still reported as down after the registry has forgotten it. This applies if the
-     * machine that ran the application left the cluster and has not returned.
-     */
+    /** How long to keep reporting an expired application as down, unless its machine rejoins the cluster first. */
     static final Duration MISSED_FOR = Duration.ofDays(1);
 
     /** Maximum number of endpoints listed per application. */
     private static final int MAX_NAMED = 3;
 
     /**
-     * Tolerance for deciding why an application vanished from the registry. The registry forgets an application without
-     * endpoints at a known deadline. If it vanishes more than this long before the deadline, someone removed it on
-     * purpose.
+     * An application without endpoints eventually expires. If it disappears more than 30 seconds before its expiry
+     * time, we assume that it was removed on purpose.
      */
     private static final Duration NEAR = Duration.ofSeconds(30);
 
     /**
-     * Machine names, grouped by whether the machine is connected.
+     * The names of the known machines.
      *
-     * @param present the machines in the cluster
-     * @param absent the machines that joined by invitation and are now disconnected, although their access has not been
-     *     revoked
+     * @param present the connected machines
+     * @param absent the disconnected machines. Includes only machines that joined by invitation and still have access
      */
     record Machines(Set<String> present, Set<String> absent) {}
 
@@ -53,8 +48,8 @@ final class ApplicationProblems {
      * An application that has lost all its endpoints.
      *
      * @param machine the machine that last ran the application, or empty if unknown
-     * @param invited whether that machine has been seen in {@code Machines.absent}. If it later disappears from that
-     *     set without reconnecting, its access was revoked
+     * @param invited whether the machine joined by invitation. If an invited machine disappears from {@code Machines},
+     *     its access has been revoked
      */
     private record Lost(String machine, String tenant, Instant forgottenAt, boolean invited) {}
 
@@ -63,18 +58,17 @@ final class ApplicationProblems {
     private @Nullable Map<String, String> lastMachines;
 
     /**
-     * The problems that explain why an application has no endpoint, by application name. Collected anew each time the
-     * problem list is built.
+     * Maps an application name to the reasons why the application has no endpoints. Rebuilt along with the problem
+     * list.
      */
     private final Map<String, List<Problem>> explanations = new HashMap<>();
 
     /**
-     * Records a container or definition problem as a possible reason why an application has no endpoint. Call this
-     * before {@link #of}.
+     * Records a problem that may explain why an application has no endpoint, such as an invalid container label. Call
+     * this before {@link #of}.
      *
      * @param machine the machine that has the problem
-     * @return true if the problem will be shown as the cause of the outage, so that the caller need not list it
-     *     separately
+     * @return whether the problem will be shown as the cause of the outage. If so, the caller need not list it
      */
     boolean explain(String application, String machine, Problem problem) {
         Lost known = lost.get(application);
@@ -227,12 +221,13 @@ final class ApplicationProblems {
     }
 
     /**
-     * Reports the outages of applications that the registry has already forgotten, and prepares for the next problem
-     * list. Call this after calling {@link #of} for every application.
+     * Completes the problem list, after {@link #of} has been called for every registered application.
      *
-     * @param all the applications that are still in the registry
-     * @param forgotten receives the tenant and the problem of each application that expired because the machine that
-     *     ran it is still disconnected
+     * <p>If a machine stays disconnected, its applications expire from the registry. This method keeps reporting those
+     * applications as down.
+     *
+     * @param all the registered applications
+     * @param forgotten receives a tenant name and a problem for each expired application
      */
     void finish(List<ApplicationStatus> all, Machines machines, Instant now, BiConsumer<String, Problem> forgotten) {
         explanations.clear();

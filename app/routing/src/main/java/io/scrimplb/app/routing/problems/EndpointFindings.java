@@ -25,20 +25,20 @@ import java.util.function.BiFunction;
 import java.util.regex.Pattern;
 
 /**
- * Diagnoses failing endpoints by combining a snapshot of the information from the proxy, the members and the port
+ * Works out why endpoints are failing. It combines information from the proxy, from cluster members and from port
  * probes. Not thread-safe.
  */
 final class EndpointFindings {
     /**
-     * The directory and socket names accepted from a tenant. They are restricted because they appear in problem
-     * headlines.
+     * Matches directory and socket paths that are safe to show in a problem's title. Paths reported by tenants are
+     * untrusted.
      */
     private static final Pattern PATH = Pattern.compile("(unix:)?/[\\w./-]{0,100}");
 
     /**
-     * How long an endpoint's last failure still applies while its member is leaving, suspected or away. The member's
-     * report disappears before the registry finds the endpoint unreachable, and that gap must not look like a recovery.
-     * The time is limited because the application can recover without its backend.
+     * How long to keep showing an endpoint's failure after its backend stops reporting. A backend that is leaving or
+     * unreachable falls silent, which must not be mistaken for a recovery. The time is limited in case the endpoint
+     * does recover.
      */
     private static final Duration FAILURE_RETENTION = Duration.ofSeconds(30);
 
@@ -50,19 +50,16 @@ final class EndpointFindings {
     private final Instant now;
     private final Map<String, MemberStatus> members = new HashMap<>();
 
-    /**
-     * The problems reported by members that are already shown with an application, and so must not be listed again.
-     * Each is paired with the handle of the member that reported it.
-     */
+    /** The (member, problem) pairs that are already listed under an application. Used to avoid duplicates. */
     private final Set<Map.Entry<String, MemberProblems.Entry>> placed = new HashSet<>();
 
     private final List<ApplicationStatus> applications;
 
     /**
-     * An endpoint and its diagnosis.
+     * The diagnosis of an endpoint.
      *
-     * @param cause why the endpoint is failing; empty if it works or is stopped deliberately
-     * @param notes other problems that its member reports for the application
+     * @param cause the cause of the failure; empty if the endpoint works or was stopped on purpose
+     * @param notes the application's other problems, as reported by the endpoint's backend
      */
     record Judged(EndpointStatus endpoint, Optional<Problem> cause, List<Problem> notes) {}
 
@@ -70,9 +67,9 @@ final class EndpointFindings {
     record Failure(Problem cause, Instant since, Instant lastSeen) {}
 
     /**
-     * @param ofProxy the result of {@link EndpointProblems#causes}
-     * @param ofWatch returns a cause if this load balancer's probes find nothing listening at an endpoint
-     * @param before the result of {@link #failures} in the previous round
+     * @param ofProxy the failures that the proxy has detected; see {@link EndpointProblems#causes}
+     * @param ofWatch returns a problem if this load balancer's probes find nothing listening at an endpoint
+     * @param before the failures found by the previous evaluation; see {@link #failures}
      */
     EndpointFindings(
             List<MemberStatus> all,
@@ -129,8 +126,8 @@ final class EndpointFindings {
         if (status.isUdp() && away && endpoint.isInTunnel()) {
             silent = RoutingProblem.ENDPOINT_TUNNEL_GONE.about(application, named.label());
         }
-        // The member reports that its application listens on the wrong address. If the member is behind a NAT, report
-        // the NAT instead, because changing the listen address would not help.
+        // If the member is behind a NAT, fixing the listen address would not make the application reachable. Report the
+        // NAT as the cause instead.
         if (member != null && silent != null && silent.is(RoutingProblem.WRONG_LISTEN_ADDRESS)) {
             silent = reported.nat(member).orElse(silent);
         }
@@ -179,7 +176,7 @@ final class EndpointFindings {
                 || endpoint.facts().containsKey(EndpointFact.UNHEALTHY);
     }
 
-    /** Returns the failures found in this round, for use in the next round. */
+    /** Returns the endpoint failures found so far, to be passed on to the next evaluation. */
     Map<String, Failure> failures() {
         return failures;
     }
@@ -195,21 +192,22 @@ final class EndpointFindings {
         return address == null ? 0 : address.getPort();
     }
 
-    /** Returns a member's remaining problems, which {@link #judge} has not matched to any application. */
+    /** Returns the problems of a member that are not already shown with an application. */
     List<MemberProblems.Entry> rest(MemberStatus member) {
-        // Skip problems about endpoints. Each is either already shown with its endpoint, or concerns an endpoint that
-        // the load balancer has rejected and reported separately.
+        // Skip endpoint problems. Either they are already shown next to the endpoint, or the endpoint was rejected and
+        // they no longer matter.
         return reported.of(member).problems().stream()
                 .filter(entry -> entry.endpoint().isEmpty() && !placed.contains(Map.entry(member.handle(), entry)))
                 .toList();
     }
 
     /**
-     * Turns a problem with an application's definition file into a problem of the application itself, which would
-     * otherwise appear healthy. This is done only if {@code member} belongs to the operator and runs that application.
-     * Any other problem is returned unchanged.
+     * Moves a problem from an application file to the application itself, so that the application does not look
+     * healthy. Other problems are returned unchanged.
      *
-     * @param said the problem's subject as reported by the member
+     * <p>The problem is moved only if the reporting member runs the application and has operator rights.
+     *
+     * @param said the problem's original subject
      */
     Problem placeFile(MemberStatus member, Subject said, Problem problem) {
         Claims claims = member.claims();
@@ -220,15 +218,15 @@ final class EndpointFindings {
                         .filter(one -> one.name().equals(said.name()))
                         .flatMap(one -> one.endpoints().stream())
                         .anyMatch(one -> one.member().equals(member.handle()));
-        // Include the host in the key, because two machines may have the same error.
+        // Add the host name to the problem's key, so that identical errors on two machines remain separate problems.
         return offered
                 ? problem.withSubject(Subject.application(said.name())).withKey(problem.key() + ' ' + member.host())
                 : problem;
     }
 
     /**
-     * Returns whether one of this load balancer's own problems is already listed. A problem with a local application
-     * arrives twice: directly, and in the report that every member makes about its applications.
+     * Returns whether one of this load balancer's own problems is already listed under an application. Used to avoid
+     * listing the problem twice.
      */
     boolean isPlaced(MemberStatus self, Problem problem) {
         return !placed.isEmpty() && placed.contains(Map.entry(self.handle(), ReportedProblems.toEntry(problem)));

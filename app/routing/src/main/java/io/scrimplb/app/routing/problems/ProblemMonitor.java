@@ -37,18 +37,15 @@ import java.util.stream.Stream;
 /** Compiles the list of problems known to one load balancer. Thread-safe. */
 public final class ProblemMonitor {
     /**
-     * Maximum number of problems listed for applications and other machines. Errors have priority, and an extra entry
-     * states how many problems were omitted.
+     * Limits how many problems are listed about applications and remote machines. Errors are kept in preference to
+     * warnings. If the list is truncated, it says how many problems were omitted.
      */
     static final int MAX_PROBLEMS = 1_000;
 
     /** Maximum number of problems listed per tenant. */
     static final int MAX_OF_TENANT = 50;
 
-    /**
-     * Maximum size of {@code operatorHosts}, which remembers the names of the operator's machines so that a tenant
-     * cannot pose as one of them.
-     */
+    /** How many of the operator's machine names to remember. The names are kept to detect impersonation by tenants. */
     private static final int MAX_HOSTS = 1_000;
 
     /** The problem list, and the applications annotated with the findings about their endpoints. */
@@ -60,7 +57,7 @@ public final class ProblemMonitor {
      * @param applications the applications, including the conditions reported by the proxy
      * @param causes the result of {@link EndpointProblems#causes}
      * @param listed the problems of all features
-     * @param absent names of the invited machines that are away and not revoked
+     * @param absent the names of invited machines that are currently disconnected, excluding revoked machines
      */
     public record State(
             List<MemberStatus> members,
@@ -78,12 +75,12 @@ public final class ProblemMonitor {
     private final Problems problems = new Problems();
     private final Set<String> operatorHosts = new LinkedHashSet<>();
 
-    /** Probes the endpoints that have no backend process to report their failures, such as those of static backends. */
+    /** Probes endpoints that no backend process monitors, such as statically configured endpoints. */
     private final PortWatch<Watched> unattended = new PortWatch<>(Watched::place, false);
 
     /**
-     * Probes members' endpoints to detect whether a firewall or NAT blocks them. One successful probe is enough. If the
-     * application stops later, the member reports that itself.
+     * Detects endpoints that are blocked by a firewall or NAT. Probing stops after the first success, because members
+     * report later application failures themselves.
      */
     private final PortWatch<Watched> ways = new PortWatch<>(Watched::place, true);
 
@@ -104,7 +101,7 @@ public final class ProblemMonitor {
         }
     }
 
-    /** Probes the endpoints collected by the latest call to {@link #judge}. Should be called about once a second. */
+    /** Probes the endpoints that {@link #judge} last selected. Call about once a second. */
     public void check() {
         var unused = unattended.look(unattendedAddresses, System.nanoTime());
         var unusedToo = ways.look(wayAddresses, System.nanoTime());
@@ -161,8 +158,8 @@ public final class ProblemMonitor {
         state.certificates().forEach(certificate -> certificate.fault().ifPresent(all::add));
 
         if (all.stream().anyMatch(one -> one.subject().kind().equals("certificate") && one.isError())) {
-            // Downgrade the self-signed certificate problems, so that the headline shows the underlying certificate
-            // error.
+            // Falling back to a self-signed certificate is only a symptom of the certificate error. Report the fallback
+            // as a warning, so that the error is listed first.
             all.replaceAll(
                     one -> one.state().equals(Problem.SELF_SIGNED) ? one.withSeverity(Problem.Severity.WARNING) : one);
         }
@@ -181,8 +178,7 @@ public final class ProblemMonitor {
     }
 
     /**
-     * Returns a map from internal identifiers to the names to show in problem texts. It covers the members' handles,
-     * and any tunnel addresses for which {@code labels} has no name.
+     * Returns the display name for each member handle and tunnel address. Omits addresses that already have a label.
      */
     private Map<String, String> displayNames(State state) {
         Map<String, String> names = new HashMap<>();
@@ -212,10 +208,10 @@ public final class ProblemMonitor {
     }
 
     /**
-     * Adds a warning that a missing application may return once the container engine on {@code machine} responds again.
+     * If the problem is about blocked paths, adds a note that the container engine on {@code machine} is down.
      *
-     * <p>This applies only to problems about paths that are blocked because their application has disappeared. Those
-     * advise removing the application, which would leave its paths unprotected. Other problems are returned unchanged.
+     * <p>Paths are blocked when their application disappears. The problem's hint suggests removing the application, but
+     * the application may return when the engine recovers.
      */
     private static Problem blamingEngine(Problem problem, String machine) {
         return problem.state().equals(Problem.CLOSED)
@@ -225,9 +221,8 @@ public final class ProblemMonitor {
     }
 
     /**
-     * Returns whether a problem on one of the operator's machines should be left off the problem list. A problem is
-     * left off if it is already shown as the reason why an application has no endpoint. A stopped container is never
-     * listed on its own.
+     * Returns whether a machine's problem should be omitted from the top-level problem list. Two kinds are omitted:
+     * problems that are shown as the cause of an application's outage, and stopped containers.
      */
     private boolean isOnlyACause(Problem problem, String machine, Map<String, List<Judged>> endpoints) {
         String application = problem.argument(Problem.APPLICATION);
@@ -240,9 +235,9 @@ public final class ProblemMonitor {
     }
 
     /**
-     * Replaces handles, generated member names and internal addresses, which mean nothing to people.
+     * Replaces the internal member names and addresses in a problem with names that users recognize.
      *
-     * @param names the names of the machines, by handle
+     * @param names maps each member's handle to its machine name
      */
     private Problem withDisplayNames(Problem problem, Map<String, String> names) {
         Subject subject = problem.subject();
@@ -291,8 +286,8 @@ public final class ProblemMonitor {
                         .filter(entry -> !here || !isAmong(entry, state.listed()))
                         .map(entry -> reported.toProblem(member, entry))
                         .forEach(problem -> {
-                            // Never use a problem reported by a tenant to explain the state of one of the operator's
-                            // applications.
+                            // A tenant's report must never be shown as the reason why an operator's application is
+                            // failing.
                             if (!isOnlyACause(
                                     problem, member.host(), ReportedProblems.isTenant(member) ? Map.of() : endpoints)) {
                                 to.add(
@@ -307,7 +302,10 @@ public final class ProblemMonitor {
         }
     }
 
-    /** Returns whether this load balancer has already detected a problem reported by a backend on the same machine. */
+    /**
+     * Returns whether a backend has reported a problem that this load balancer also has. Such duplicates occur when the
+     * two processes share a machine.
+     */
     private static boolean isAmong(MemberProblems.Entry entry, List<Problem> own) {
         return own.stream().map(ReportedProblems::toEntry).anyMatch(entry::equals);
     }
@@ -340,8 +338,8 @@ public final class ProblemMonitor {
     }
 
     /**
-     * Returns the names of the machines in the cluster. A tenant that uses the name of an operator's machine is
-     * ignored, so it cannot mask that machine's absence.
+     * Returns the names of the machines in the cluster. A tenant's machine is skipped if it has the same name as an
+     * operator's machine. Otherwise a tenant could hide the fact that the operator's machine is missing.
      */
     private Set<String> present(List<MemberStatus> members) {
         Set<String> present = new HashSet<>();
@@ -372,7 +370,7 @@ public final class ProblemMonitor {
         };
     }
 
-    /** Limits the problems caused by applications and other machines to {@link #MAX_PROBLEMS}. */
+    /** Collects problems about applications and other machines, keeping at most {@link #MAX_PROBLEMS} of them. */
     private static final class Quota {
         private final List<Problem> ofOperator = new ArrayList<>();
         private final List<Problem> ofTenants = new ArrayList<>();

@@ -31,8 +31,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores the problems that members report about their own machines. The load balancer chooses the subject and summary
- * of each problem, so a member cannot make claims about other members. Thread-safe.
+ * Stores the problems that members report about their own machines. A member cannot blame other members, because the
+ * load balancer writes each problem's subject and summary. Thread-safe.
  */
 public final class ReportedProblems implements MembershipEvents {
     /** Maximum total size of one tenant's reports in characters. A report that exceeds the limit is dropped. */
@@ -42,15 +42,17 @@ public final class ReportedProblems implements MembershipEvents {
     static final int MAX_CHARS = 400_000;
 
     /**
-     * Stands in for a member's tenant name until its first announcement reveals the real one. The size limits for
-     * tenants apply in the meantime.
+     * The placeholder tenant name for a member that has not announced itself yet. Such a member is subject to the size
+     * limits for tenants.
      */
     private static final String UNKNOWN = "?";
 
     /**
-     * @param nat the cause to report for the member's unreachable endpoints; empty if its addresses do not indicate a
-     *     NAT
-     * @param usesDefaultPort whether the member has an application without {@code listen-port}
+     * Background information about a member, used in problem reports.
+     *
+     * @param nat a warning that the member seems to be behind NAT, if applicable. Shown when the member's endpoints are
+     *     unreachable
+     * @param usesDefaultPort whether any of the member's applications omits {@code listen-port}
      */
     private record Known(String tenant, Optional<Problem> nat, boolean usesDefaultPort) {}
 
@@ -59,8 +61,8 @@ public final class ReportedProblems implements MembershipEvents {
     private final Map<String, MemberProblems> reports = new ConcurrentHashMap<>();
 
     /**
-     * The modules' catalogues of problem codes that have not been indexed yet. They are read on demand, to avoid
-     * loading their classes.
+     * The catalogues that have not been added to {@code codes} yet. Each catalogue lists the problem codes of one
+     * module. Reading a catalogue loads classes, so it is put off until needed.
      */
     private final Queue<ProblemCode.Catalogue> unread = new ArrayDeque<>();
 
@@ -71,7 +73,7 @@ public final class ReportedProblems implements MembershipEvents {
         unread.add(catalogue);
     }
 
-    /** Returns a problem in the form in which a member reports it. Its causes are not included. */
+    /** Converts a problem to its wire format, omitting any causes. */
     public static MemberProblems.Entry toEntry(Problem problem) {
         return new MemberProblems.Entry(
                 problem.code().id(),
@@ -83,8 +85,8 @@ public final class ReportedProblems implements MembershipEvents {
     }
 
     /**
-     * Converts a member's report to a problem. The member supplies the text of only the subject and the arguments; the
-     * rest of the wording comes from the problem code.
+     * Converts a member's report to a problem. The message template is looked up locally by problem code. The member
+     * supplies only the subject and the template's arguments.
      */
     Problem toProblem(MemberStatus member, MemberProblems.Entry entry) {
         ProblemCode code = find(entry.code());
@@ -181,7 +183,10 @@ public final class ReportedProblems implements MembershipEvents {
         return known == null ? UNKNOWN : known.tenant();
     }
 
-    /** Returns whether another member has an application without {@code listen-port}. */
+    /**
+     * Returns whether any other member has an application that uses the default port, because it sets no {@code
+     * listen-port}.
+     */
     public boolean usesDefaultPort() {
         return members.values().stream().anyMatch(Known::usesDefaultPort);
     }
@@ -195,8 +200,8 @@ public final class ReportedProblems implements MembershipEvents {
     }
 
     /**
-     * Returns the name that identifies a member in problems: the host name for the operator's members, and the unique
-     * handle for all others. A tenant's host name is not used because it could impersonate another machine.
+     * Returns the name to show for a member in problem reports. The operator's members are shown by host name. Tenants
+     * are shown by their unique handle, because a tenant could copy another machine's host name.
      */
     static String name(MemberStatus member) {
         Claims claims = member.claims();
@@ -219,8 +224,8 @@ public final class ReportedProblems implements MembershipEvents {
                     .about(application, label, report)
                     .withReporter(member.handle());
         }
-        // A member must not be able to put an application into a state such as "down", which only the load balancer
-        // determines. If the reported problem implies a state, wrap it in a neutral problem.
+        // Only the load balancer may declare a state such as "down". If the member's problem carries a state, show it
+        // merely as the cause of a generic problem.
         return problem.state().isEmpty()
                 ? problem
                 : RoutingProblem.BACKEND_REPORTS_PROBLEM
@@ -247,10 +252,7 @@ public final class ReportedProblems implements MembershipEvents {
                 .replace("@", "(at)");
     }
 
-    /**
-     * Takes a {@linkplain #toProblem problem that a member reported}, and returns it with the member's machine as its
-     * subject.
-     */
+    /** Attributes a {@linkplain #toProblem reported problem} to the machine of the reporting member. */
     static Problem ofMachine(MemberStatus member, Problem reported) {
         Problem problem;
         if (isTenant(member)) {
@@ -258,8 +260,8 @@ public final class ReportedProblems implements MembershipEvents {
         } else if (reported.state().isEmpty() && reported.code().definition().isAboutMachine()) {
             problem = reported;
         } else {
-            // A member is trusted to make statements only about its own machine, and this problem's headline says more
-            // than that. Show it under the neutral headline "<machine> reports a problem".
+            // A member may speak only for its own machine. This problem claims more, so show it under the neutral
+            // summary "<machine> reports a problem".
             problem = RoutingProblem.BACKEND_REPORTS_PROBLEM
                     .of(reported.object())
                     .withSeverity(reported.severity())

@@ -29,18 +29,21 @@ record ApplicationCost(int loops) {
     private static final int ROUTE_PER_CHAR = 4;
 
     /**
-     * Estimated heap bytes that parsed settings need per character of their JSON text. We measured 18 for an {@code
-     * allow} list of short networks, and 15 for filters that each set one short header.
+     * Estimated heap bytes per character of JSON settings, after parsing. We measured 18 bytes for {@code allow} lists
+     * and 15 bytes for header filters.
      */
     private static final int SETTINGS_PER_CHAR = 20;
 
     /**
-     * Bytes per character of an error page, which is stored both in the announcement and as a string of up to two bytes
-     * per character.
+     * Estimated heap bytes per character of an error page. Each page is stored twice: in the announcement and as a
+     * separate string.
      */
     private static final int PAGE_PER_CHAR = 4;
 
-    /** Bytes per CA certificate, including its parsed form, its text and its share of the TLS context. */
+    /**
+     * Estimated heap bytes per CA certificate, covering the PEM text, the parsed certificate and the TLS context
+     * overhead.
+     */
     private static final int AUTHORITY = 16_000;
 
     /**

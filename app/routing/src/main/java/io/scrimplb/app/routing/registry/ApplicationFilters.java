@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** Works out which filters to run for an application while it has no backend to supply them. */
+/** Determines the filters for an application whose backends have all left. */
 final class ApplicationFilters {
     private static final RespondSpec GONE =
             new RespondSpec(503, "", RespondSpec.PLAIN_TEXT, "the application has no backend at the moment\n");
@@ -19,14 +19,14 @@ final class ApplicationFilters {
     private ApplicationFilters() {}
 
     /**
-     * Returns the filters for an application whose backends have all left. The application keeps its last filters, and
-     * gains any protective filters that the operator has configured since.
+     * Returns the filters to use after an application's last backend has left. The previous filters are kept, and the
+     * operator's new protective filters are added.
      *
-     * <p>A {@code respond} filter that came from a backend is changed to answer 503, so that its old content is no
-     * longer served. It is not simply removed, because it may be there to block a path.
+     * <p>A backend's {@code respond} filter is changed to return 503, so that stale content is not served. Simply
+     * removing the filter could expose a blocked path.
      *
-     * @param last the filters with which the application was last served
-     * @param ofOperator the filters that the operator now configures for the application
+     * @param last the application's previous filters
+     * @param ofOperator the operator's current filters for the application
      */
     static List<FilterSpec> remembered(List<FilterSpec> last, List<FilterSpec> ofOperator) {
         List<FilterSpec> kept = new ArrayList<>(last);
@@ -41,9 +41,8 @@ final class ApplicationFilters {
         Set<String> headers = replacedHeaders(wanted);
         headers.removeAll(replacedHeaders(filters));
         if (!headers.isEmpty()) {
-            // The operator's filters overwrite or remove these headers, but the application's old filters do not. Strip
-            // them so that clients cannot forge them. This must run first, or it would also strip values that other
-            // filters set.
+            // The operator does not want clients to control these headers, so strip them from requests. Strip them
+            // before the other filters run, because those filters may set legitimate values.
             filters.add(
                     0,
                     new HeadersSpec(new HeaderEditSpec(Map.of(), Map.of(), List.copyOf(headers)), HeaderEditSpec.NONE));

@@ -14,23 +14,18 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * Gives each announced application a name that no other tenant can use. This matters because settings, versions and
- * metrics are keyed by name.
+ * Assigns application names that cannot collide between tenants. This matters because settings, versions and metrics
+ * are keyed by name.
  *
- * <p>Plain names such as {@code blog} belong to the operator. A tenant's application gets its domain or port appended,
- * as in {@code blog@blog.example.com} or {@code db@:5432}. The tenant's token must allow that domain or port.
+ * <p>The operator's applications get plain names, such as {@code blog}. A tenant's applications get a domain or port as
+ * a suffix, as in {@code blog@example.com} or {@code db@:5432}. All load balancers compute the same names.
  *
- * <p>The name depends only on the announcement and the configuration, so all load balancers agree on it.
- *
- * @param owners the plain names that the operator has handed over, each with the tenant that may use it
- * @param scaled the applications that the orchestrator scales, which also keep their plain names. Each value lists the
- *     domains in the join tokens of that application's backends
+ * @param owners the plain names that the operator has reserved for particular tenants
+ * @param scaled the autoscaled applications, which also keep their plain names. Each value lists the domains allowed by
+ *     the backends' join tokens
  */
 public record ApplicationNames(Map<String, ApplicationOwner> owners, Map<String, Set<String>> scaled) {
-    /**
-     * The naming rules without exceptions: every tenant's application gets a qualified name, such as {@code
-     * blog@example.com}.
-     */
+    /** An instance with no reserved names and no autoscaled applications. */
     static final ApplicationNames NONE = new ApplicationNames(Map.of(), Map.of());
 
     private static final Comparator<String> SHORTEST =
@@ -63,26 +58,26 @@ public record ApplicationNames(Map<String, ApplicationOwner> owners, Map<String,
                         defaultPort)
                 : place(routes.hosts(), routes.port(), defaultPort);
         String qualified = name + '@' + place;
-        // If the part after the @ is too long or is an IPv6 address, replace it with two colons and a hash. The result
-        // cannot collide with another name, because no domain or port qualifier starts with two colons.
+        // If the suffix is too long or is an IPv6 address, use the form "name@::hash". Ordinary suffixes never start
+        // with "::", so the two forms cannot collide.
         return ApplicationRules.isQualifiedName(qualified)
                 ? qualified
                 : name + "@::" + UUID.nameUUIDFromBytes(place.getBytes(StandardCharsets.UTF_8));
     }
 
     /**
-     * Returns whether the tenant with {@code rights} matches an application's {@code owner} setting. For example,
-     * {@code "owner": "example.com"} matches a tenant whose {@code routes} include that domain.
+     * Returns whether a tenant matches an application's {@code owner} setting. For example, {@code "example.com:8443"}
+     * matches a tenant that serves that domain on that port.
      *
-     * <p>A token that allows every domain would match too easily. Its holder must therefore also use the port in the
-     * setting, or the default port if the setting has none.
+     * <p>A setting without a port normally matches any port. However, if the tenant's token allows all domains, only
+     * the default port matches.
      */
     private static boolean isOwner(ApplicationOwner owner, Claims rights, RouteSet routes, int defaultPort) {
         boolean atPort = owner.port()
                 .map(port -> port == routes.port())
                 .orElse(routes.port() == defaultPort || !rights.allowsDomain(Claims.ANY_DOMAIN));
-        // If the setting names only a port, require the tenant to have the whole port. Several tenants can share a port
-        // with different domains, so merely using it proves nothing.
+        // If the owner setting has no domain, as in ":5432", the tenant must claim the whole port. Merely using the
+        // port is not enough, because tenants with different domains can share a port.
         return atPort && owner.domain().map(routes.hosts()::contains).orElseGet(() -> takesWholePort(routes.hosts()));
     }
 
@@ -98,8 +93,8 @@ public record ApplicationNames(Map<String, ApplicationOwner> owners, Map<String,
     }
 
     /**
-     * Returns the part of a tenant's application name that follows the at sign. The shortest host is used, so that
-     * reordering the hosts or adding a {@code www.} host does not change the name.
+     * Computes the suffix of a tenant's application name, such as {@code example.com} in {@code blog@example.com}. The
+     * shortest host is used, so that reordering the hosts or adding a {@code www.} host does not change the name.
      */
     private static String place(Collection<String> hosts, int port, int defaultPort) {
         if (hosts.isEmpty() || takesWholePort(hosts)) {
@@ -123,8 +118,8 @@ public record ApplicationNames(Map<String, ApplicationOwner> owners, Map<String,
     }
 
     /**
-     * Returns what an operator must write in the {@code owner} setting to give a tenant's application its plain name.
-     * For example, the value {@code example.com} turns {@code blog@example.com} into {@code blog}.
+     * Returns the {@code owner} setting that corresponds to a qualified application name. For {@code blog@example.com},
+     * the result is {@code example.com}.
      */
     static String ownerOf(String qualified) {
         String place = qualified.substring(qualified.indexOf('@') + 1);

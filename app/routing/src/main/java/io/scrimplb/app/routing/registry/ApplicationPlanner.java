@@ -44,8 +44,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds each application's upstream (its endpoints, filters and health checks) and its status. A result is reused from
- * the previous routing plan if its inputs are unchanged, so nothing ever has to be invalidated. Immutable.
+ * Builds each application's status and upstream. The upstream consists of endpoints, filters and health checks. If an
+ * application's inputs have not changed, the previous result is reused. Immutable.
  */
 final class ApplicationPlanner {
 
@@ -86,9 +86,10 @@ final class ApplicationPlanner {
     private final Map<String, EndpointStatus.Origin> origins = new HashMap<>();
 
     /**
-     * Inputs that all applications depend on, such as the listeners. If this list changes, no cached result can be
-     * reused. The policy is compared separately, and {@code origins} needs no comparison because a member's machine
-     * name never changes.
+     * Inputs that affect every application, such as the listeners. Any change invalidates all cached results.
+     *
+     * <p>The list omits {@code policy}, which is compared separately. It also omits {@code origins}, because machine
+     * names never change.
      */
     private final List<Object> commonInputs;
 
@@ -251,8 +252,8 @@ final class ApplicationPlanner {
                 .filters()
                 .orElseGet(() -> ApplicationFilters.remembered(
                         application.lastFilters().orElse(settings.filters()), settings.filters()));
-        // Do not queue requests while the application's filters are unknown. Filters run before a request is queued, so
-        // a queued request would later reach the application without having passed its real filters.
+        // Do not queue requests until the application's filters are known. Filters run before a request is queued, so
+        // the waiting requests would bypass them.
         QueueSpec queue = application.lastFilters().isPresent()
                 ? settings.queue()
                 : settings.queue().withoutWaiting();
@@ -260,8 +261,9 @@ final class ApplicationPlanner {
         double scale = weightScale(application.name(), serving);
         for (Offer offer : serving) {
             Branch branch = offer.terms().branch();
-            // Let this backend use its own health check, for example because its new release has moved the health path.
-            // A less trusted backend may not override an existing check, so a tenant cannot replace the operator's.
+            // A backend may define its own health check, for example because a new release uses a different path. But a
+            // tenant must not replace the operator's check, so only the most trusted backends may override an existing
+            // check.
             Optional<HealthCheckSpec> ownCheck = offer.terms()
                     .settings()
                     .flatMap(own -> health(own.health(), protocol).check())
@@ -311,9 +313,9 @@ final class ApplicationPlanner {
         if (http) {
             maintenance.ifPresent(spec -> filters.add(afterAccessControl(filters), spec));
         } else {
-            // Remove the default HTTP filters, because the proxy refuses to serve a non-HTTP application that has any.
-            // Keep "allow" and "deny", which also work on plain connections. For TLS passthrough, keep "auth" too, or a
-            // tenant could bypass authentication by switching its site to that protocol.
+            // Remove the default HTTP filters, or the proxy would refuse to serve this non-HTTP application. Keep
+            // "allow" and "deny", which work for any protocol. For TLS passthrough, keep "auth" too, so that a tenant
+            // cannot use passthrough to bypass authentication.
             policy.claims().defaults().settings().filters().stream()
                     .filter(common ->
                             !common.judgesConnections() || (protocol.takesWholePort() && AuthSpec.isAuth(common)))
@@ -383,8 +385,8 @@ final class ApplicationPlanner {
     }
 
     /**
-     * Returns the factor that scales all endpoint weights into the range that the proxy supports. The weight of a child
-     * load balancer is the sum of its endpoints' weights, so it can exceed that range.
+     * Returns a scale factor that keeps all endpoint weights within the proxy's maximum. A child load balancer can
+     * exceed the maximum, because its weight is the sum of its endpoints' weights.
      */
     private double weightScale(String application, List<Offer> serving) {
         int largest = OfferValidator.MAX_WEIGHT;
@@ -399,9 +401,8 @@ final class ApplicationPlanner {
     }
 
     /**
-     * Returns the health settings {@code wanted}, with a TCP connect check added if necessary. A server that was
-     * registered through the admin API (a lease) has no backend process watching it. Without any check, nothing would
-     * notice when it stops.
+     * Adds a default TCP health check where one is needed. Servers registered through the admin API have no backend
+     * process to monitor them. Without a health check, their failure would go unnoticed.
      */
     private HealthSpec checked(RegisteredApplication application, HealthSpec wanted) {
         boolean needed = wanted.check().isEmpty()
@@ -428,12 +429,13 @@ final class ApplicationPlanner {
     }
 
     /**
-     * Returns the application's connection settings (TLS, PROXY protocol and HSTS), which are taken from {@code
-     * decisive}.
+     * Returns the application's connection settings (TLS, PROXY protocol and HSTS).
      *
-     * <p>The HSTS directive {@code includeSubDomains} forces HTTPS on subdomains, which may belong to someone else. It
-     * is removed if the backend may not serve every subdomain of {@code hosts}, or if one host is {@code *}. Static
-     * backends always keep it.
+     * <p>The HSTS directive {@code includeSubDomains} forces HTTPS on subdomains, which may belong to someone else. To
+     * use the directive, a backend needs the rights to all affected subdomains and must not serve the host {@code *}.
+     * Static backends are exempt from this rule.
+     *
+     * @param decisive the application definition that supplies the settings
      */
     private ConnectionTerms terms(
             RegisteredApplication application, Offer decisive, Set<String> hosts, List<Finding> findings) {
@@ -468,10 +470,10 @@ final class ApplicationPlanner {
     }
 
     /**
-     * Returns the timeouts of an application. Timeouts set by a tenant are capped, because every waiting request uses
+     * Returns an application's timeouts. Timeouts set by a tenant are capped, because every waiting request uses
      * memory.
      *
-     * @param decisive supplies the requested timeouts, and the rights of the backend that requested them
+     * @param decisive the backend's definition of the application, which contains the requested timeouts
      * @param findings receives a problem if a timeout is shortened
      */
     private EndpointTimeouts allowedTimeouts(String application, Offer decisive, List<Finding> findings) {
@@ -485,7 +487,8 @@ final class ApplicationPlanner {
                 limit(wanted.connect(), usual.connect(), maximum),
                 limit(wanted.firstByte(), usual.firstByte(), maximum),
                 limit(wanted.tunnelIdle(), usual.tunnelIdle(), maximum));
-        // Timeouts that the operator sets for this application override the tenant's timeouts and are not capped.
+        // The cap applies only to timeouts that the tenant chose, not to timeouts that the operator set for this
+        // application.
         if (limited.equals(wanted) || wanted.equals(timeoutsOf(policy.claims().operatorSettings(application)))) {
             return wanted;
         }

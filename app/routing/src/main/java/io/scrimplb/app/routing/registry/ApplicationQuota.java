@@ -18,23 +18,25 @@ import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limits the heap used by announced applications, as estimated by {@link ApplicationCost}. At a limit, new offers are
- * rejected and existing ones are kept. Not thread-safe.
+ * Limits the heap used by announced applications, as estimated by {@link ApplicationCost}. When the budget is used up,
+ * new applications are rejected. Not thread-safe.
  *
- * <p>There are two budgets, so that members with join tokens cannot crowd out members with the cluster secret. Token
- * holders get 20 % of the application heap, and secret holders get 60 %. The rest is for traffic history, rejected
- * announcements and departed applications.
+ * <p>Members with join tokens share 20 % of the application heap. Members with the cluster secret have a separate 60 %,
+ * so they cannot be crowded out. The rest is for traffic history, rejected announcements and departed applications.
  */
 final class ApplicationQuota {
-    /** Maximum number of applications per member with a join token. Each endpoint counts as an application. */
+    /**
+     * Maximum number of applications for a member that joined with a token. An application with three endpoints counts
+     * three times.
+     */
     static final int APPLICATIONS_PER_LIMITED_MEMBER = 100;
-    /** Maximum number of host names per member with a join token, across all its applications. */
+    /** Maximum total number of host names for a member that joined with a token. */
     static final int NAMES_PER_LIMITED_MEMBER = 500;
 
     /**
-     * Maximum number of applications that all tenants together may announce, however large the heap is. It keeps half
-     * of the {@link ApplicationTable} free for the operator: tenants can fill one quarter with running applications,
-     * and another with recently stopped ones.
+     * Maximum number of running applications across all tenants, regardless of the heap size. This is a quarter of the
+     * {@link ApplicationTable}. Another quarter is for tenants' recently stopped applications, and the rest is for the
+     * operator.
      */
     static final int MAX_LIMITED_APPLICATIONS = ApplicationTable.MAX_APPLICATIONS / 4;
 
@@ -43,20 +45,19 @@ final class ApplicationQuota {
     private final long trustedBytes;
     private final Map<String, Use> used = new HashMap<>();
     /**
-     * The backends and leases that announced more than the remaining quota could hold, in order of rejection. They are
-     * retried when quota is freed.
+     * The backends and leases that are waiting for free quota, in the order in which their applications were rejected.
      */
     private final Set<String> waiting = new LinkedHashSet<>();
 
     private boolean freed;
 
     /**
-     * The part of the quota that one member uses.
+     * One member's quota usage.
      *
      * @param rights the rights granted by the member's join token
-     * @param bytes the heap cost of the member's endpoints and routes. An application's fixed cost is counted
-     *     separately, because several members may offer the same application
-     * @param applications the names of the offered applications
+     * @param bytes the heap used by the member's endpoints and routes. This excludes the fixed overhead per
+     *     application, because members can share an application
+     * @param applications the names of the member's applications
      */
     private record Use(Claims rights, long bytes, Set<String> applications) {}
 
@@ -100,22 +101,20 @@ final class ApplicationQuota {
     }
 
     /**
-     * Returns how many heap bytes may be spent on remembering the operator's stopped applications. This is the unused
-     * part of the operator's quota, plus a tenth of the whole quota.
+     * Returns the heap bytes available for remembering the operator's stopped applications. This is the operator's
+     * unused quota plus 10% of the full quota.
      */
     long trustedLeftovers() {
         return room(Claims.UNLIMITED) + trustedBytes / 10;
     }
 
     /**
-     * Accepts as many of a member's applications as fit within the quota. They replace whatever the member was charged
-     * for before.
+     * Releases a member's previous quota usage, and then accepts as many of its applications as fit.
      *
      * @param rights the rights granted by the member's join token
      * @param announced the names of the member's applications
-     * @param offers builds the application with a given name. It is called lazily, so that rejected applications are
-     *     never in memory together
-     * @param before returns what the member previously announced under a name, or null
+     * @param offers builds an application from its name. Applications are built one at a time to save memory
+     * @param before looks up an application in the member's previous announcement; returns null if it is new
      */
     Fitting fit(
             String source,
@@ -127,7 +126,8 @@ final class ApplicationQuota {
         Use old = release(source);
         Set<String> paid = applications(rights::equals);
         ToLongFunction<String> itself = name -> paid.contains(name) ? 0 : cost.application();
-        // Reserve space for previously accepted applications, so that a growing application cannot displace them.
+        // Reserve the space that each accepted application already uses. One application's growth must not push out
+        // another application.
         Map<String, Long> reserved = new HashMap<>();
         int reservedPlaces = 0;
         for (String name : announced) {
@@ -188,9 +188,10 @@ final class ApplicationQuota {
     }
 
     /**
-     * Returns a predicate that tries to reserve a table slot for a tenant's application, given its name. It returns
-     * false if a limit has been reached. All tenants together get {@link #MAX_LIMITED_APPLICATIONS} slots, and a single
-     * tenant at most half of them.
+     * Returns a predicate that takes an application name and reserves a table slot for it. The predicate returns false
+     * if no slot is available.
+     *
+     * <p>Tenants share {@link #MAX_LIMITED_APPLICATIONS} slots, and no tenant may use more than half.
      */
     private Predicate<String> roomInTable(Claims rights) {
         Set<String> all = applications(other -> !other.unlimited());
@@ -246,8 +247,12 @@ final class ApplicationQuota {
     }
 
     /**
-     * Drops endpoints from {@code offer} until at most {@code count} remain and they need at most {@code bytes} of
-     * heap. One endpoint always remains. Newly added endpoints (those not in {@code before}) are dropped first.
+     * Drops endpoints until the application fits the limits. New endpoints are dropped first, and at least one endpoint
+     * is kept.
+     *
+     * @param count the maximum number of endpoints
+     * @param bytes the heap limit for the endpoints
+     * @param before the application as previously announced, or null
      */
     private Offer cutEndpoints(Offer offer, int count, long bytes, @Nullable Offer before) {
         List<Offer.Entry> kept = new ArrayList<>(offer.entries());
@@ -310,8 +315,8 @@ final class ApplicationQuota {
     }
 
     /**
-     * Returns the backends and leases to retry because their applications exceeded the quota. The list is empty unless
-     * quota has been freed since the last call.
+     * Returns the backends and leases that are waiting for quota, so that the caller can retry them. Returns an empty
+     * list if no quota has been freed since the last call.
      */
     List<String> waitingForRoom() {
         List<String> next = freed ? List.copyOf(waiting) : List.of();

@@ -19,12 +19,12 @@ import org.jspecify.annotations.Nullable;
  * The status of an application.
  *
  * @param protocol the announced protocol, or null if there is no usable announcement
- * @param routes the routes, such as {@code :443 blog.example.com/} or {@code :5432 tcp}; the list must not be modified
+ * @param routes the routes, such as {@code :443 blog.example.com/} or {@code :5432 tcp}; must not be modified
  * @param endpoints empty if all members have left
- * @param forgottenAt when an application without endpoints will lose its routes; null while it has endpoints
- * @param waiting the number of requests waiting for an endpoint, which the registry does not know
- * @param rollout the rollout state of its versions
- * @param tenant the tenant whose quotas it uses; see {@link io.scrimplb.membership.Claims#tenant}
+ * @param forgottenAt when the application will lose its routes; null as long as it has endpoints
+ * @param waiting the number of queued requests, as reported by the proxy
+ * @param rollout the rollout state of the application's versions
+ * @param tenant the tenant whose quotas apply; see {@link io.scrimplb.membership.Claims#tenant}
  */
 public record ApplicationStatus(
         String name,
@@ -39,7 +39,7 @@ public record ApplicationStatus(
         endpoints = List.copyOf(endpoints);
     }
 
-    /** Creates the status of an operator's application that has no waiting requests and no versions. */
+    /** Creates a status with no queued requests, no rollout and no tenant. */
     public ApplicationStatus(
             String name,
             @Nullable String protocol,
@@ -73,9 +73,8 @@ public record ApplicationStatus(
 
     private RolloutStatus withStandIns(List<EndpointStatus> judged) {
         RolloutPlan plan = rollout.plan();
-        // Detect a failover by checking whether all endpoints that should get requests are down. Do not count a WAITING
-        // endpoint as down. Just after a promotion, the proxy has already idled the old version, while this plan may
-        // still list it as active.
+        // Detect a failover: all endpoints of the active versions are down. Do not count WAITING endpoints as down.
+        // That state may only mean that the proxy has switched versions and our plan is out of date.
         boolean stopped = plan.versions().size() > 1
                 && judged.stream()
                         .filter(endpoint -> !plan.split().waits(version(endpoint)))

@@ -36,11 +36,11 @@ import org.jspecify.annotations.Nullable;
  */
 final class ApplicationTable {
     /**
-     * Maximum number of applications, including stopped ones whose routes are still reserved. Static backends are not
-     * counted, because the configuration store limits them.
+     * The maximum number of applications. Stopped applications count while their routes are reserved. Static backends
+     * have a separate limit.
      *
-     * <p>At the limit, a new application evicts the one that stopped longest ago. A tenant's application never evicts
-     * one of the operator's.
+     * <p>At the limit, stopped applications are evicted in the order in which they stopped. A tenant's application
+     * never displaces an operator's application.
      */
     static final int MAX_APPLICATIONS = 5_000;
 
@@ -50,12 +50,12 @@ final class ApplicationTable {
     private final ClosedPaths closed;
     private final SortedMap<String, RegisteredApplication> applications = new TreeMap<>();
     /**
-     * The applications that still have endpoints or routes from backends that have left. They are indexed separately
-     * because expiry and reachability checks affect only these few applications.
+     * The applications that still have endpoints or routes of departed backends. This index lets expiry and
+     * reachability checks skip all other applications.
      */
     private final Map<String, RegisteredApplication> leftovers = new TreeMap<>();
 
-    /** Why applications were rejected outright, keyed by the backend (or lease, or configuration) that defined them. */
+    /** The reasons for rejecting applications, keyed by source. A source is a backend, a lease or the configuration. */
     private final Map<String, List<Problem>> refusals = new TreeMap<>();
     /** The application names that each backend, each lease and the configuration currently define. */
     private final Map<String, Set<String>> namesBySource = new LinkedHashMap<>();
@@ -110,7 +110,7 @@ final class ApplicationTable {
         context = new RegisteredApplication.Context(claims, unreachable.keySet(), now);
     }
 
-    /** Stores the new state of an application, or deletes it if no backend announces it and it has no routes left. */
+    /** Stores the new state of an application. An application with neither backends nor routes is deleted instead. */
     private void store(RegisteredApplication application) {
         String name = application.name();
         leftovers.remove(name);
@@ -142,8 +142,7 @@ final class ApplicationTable {
                 }
             }
         } finally {
-            // Store the changed applications even after an exception, because their new routes are already recorded in
-            // the claim table.
+            // The changed applications have already claimed their new routes, so store them even after an exception.
             changed.forEach(this::store);
         }
         return !changed.isEmpty();
@@ -153,9 +152,8 @@ final class ApplicationTable {
      * Decides which versions of each application get requests, and which endpoints are excluded for their filters.
      */
     void planVersions(RolloutInput input) {
-        // Rollouts and filters depend on each other, so plan the rollouts twice. The first pass decides which version
-        // supplies an application's filters. Then followRivals excludes endpoints with different filters, and the
-        // second pass takes those exclusions into account.
+        // Plan the rollouts twice. The first pass determines which version's filters apply. Endpoints with different
+        // filters are then excluded, and the second pass uses only the remaining endpoints.
         changeEach(applications, application -> {
             RolloutSnapshot latest = input.of(application.name());
             boolean versioned = latest != RolloutSnapshot.NONE || application.rollout() != RolloutSnapshot.NONE;
@@ -171,8 +169,9 @@ final class ApplicationTable {
     }
 
     /**
-     * Keeps an outage from removing an application's protective filters, such as a password. Finds the applications and
-     * endpoints that would take over its routes without those filters, and excludes them in advance.
+     * Keeps an outage from bypassing protective filters, such as a password. When a protected application goes down,
+     * its requests could fall through to an unprotected application or endpoint, called a rival. This method excludes
+     * all rivals in advance.
      */
     void followRivals(Instant now) {
         claims.moveFilesForward();
@@ -194,8 +193,8 @@ final class ApplicationTable {
      */
     void setRules(ClaimPolicy policy, TokenDomains tokens) {
         validator = new OfferValidator(policy, tokens);
-        // Ignore other tenants' tokens when deciding which paths to block. Suppose a tenant with *.example.com has a
-        // blocked path on shop.example.com. Issuing someone a token for shop.example.com must not unblock that path.
+        // Ignore other tenants' tokens when validating blocked paths. Otherwise, issuing a more specific token for a
+        // host would unblock the paths on that host.
         closed.setValidator(new OfferValidator(policy, TokenDomains.NONE));
     }
 
@@ -213,9 +212,9 @@ final class ApplicationTable {
     }
 
     /**
-     * Returns whether the named application needs {@code scrimp remove} to come back up, because none of its remaining
-     * endpoints has the filters that used to protect it. Returns false for an unknown name. See {@link
-     * RegisteredApplication#waitsForRemoval}.
+     * Returns whether the named application is blocked until someone runs {@code scrimp remove}. This happens to a
+     * protected application when only unprotected endpoints remain; see {@link RegisteredApplication#waitsForRemoval}.
+     * Returns false for an unknown name.
      */
     boolean waitsForRemoval(String name) {
         RegisteredApplication application = applications.get(name);
@@ -228,8 +227,8 @@ final class ApplicationTable {
     }
 
     /**
-     * Returns the endpoints, routes and settings that {@code source} has announced for the application {@code name}, or
-     * null if there are none.
+     * Returns the definition of application {@code name} that was announced by {@code source}, or null if there is
+     * none.
      */
     @Nullable
     Offer offer(String source, String name) {
@@ -259,16 +258,16 @@ final class ApplicationTable {
     }
 
     /**
-     * Returns why applications were rejected outright, keyed by the backend (or lease, or configuration) that defined
-     * them.
+     * Returns the reasons for rejecting applications, keyed by source. A source is a backend, a lease or the
+     * configuration.
      */
     Map<String, List<Problem>> refusals() {
         return Collections.unmodifiableMap(refusals);
     }
 
     /**
-     * Records why some applications of the backend or lease {@code source} were rejected. The reason is kept until its
-     * applications are next updated.
+     * Records a reason for rejecting applications from a backend or lease. The next update from the same source clears
+     * the reason.
      */
     void refuse(String source, Problem reason) {
         refusals.merge(
@@ -297,24 +296,24 @@ final class ApplicationTable {
     }
 
     /**
-     * Returns the last announcements of backends that have left the cluster, for the applications that have no
-     * replacement backend yet.
+     * Returns the applications of departed backends, as last announced. Applications that already have a replacement
+     * backend are omitted.
      */
     private Stream<Offer> neededRetained() {
         return leftovers.values().stream().flatMap(application -> application.retained().needed().stream());
     }
 
     /**
-     * Returns the backends that have left the cluster but that an application still depends on. Their endpoints keep
-     * receiving requests while they are reachable.
+     * Returns the backends that have left the cluster but are still in use. Their endpoints receive requests as long as
+     * they are reachable.
      */
     Set<String> neededSources() {
         return neededRetained().map(Offer::source).collect(Collectors.toSet());
     }
 
     /**
-     * Returns the TCP endpoints that are still needed although their backend is absent. These endpoints keep receiving
-     * requests while they are reachable.
+     * Returns the TCP endpoints that stay in use after their backend has left the cluster. They receive requests as
+     * long as they are reachable.
      */
     Set<InetSocketAddress> neededEndpoints() {
         return neededRetained()
@@ -344,11 +343,10 @@ final class ApplicationTable {
     }
 
     /**
-     * Removes the backend or lease {@code source} from all applications, even if its endpoints were only being kept as
-     * a fallback.
+     * Removes a backend or lease from all applications, even where it is only a fallback.
      *
-     * @param onPurpose true for a deliberate removal. An application with no other backend then releases its routes at
-     *     once, instead of reserving them for a while
+     * @param onPurpose whether the removal is deliberate. An application that loses its last backend normally keeps its
+     *     routes reserved, but a deliberate removal releases them
      */
     void remove(String source, boolean onPurpose) {
         quota.remove(source);
@@ -359,10 +357,7 @@ final class ApplicationTable {
         limitRemembered();
     }
 
-    /**
-     * Stops using the backend {@code source}, which has left the cluster, as a fallback for the application {@code
-     * name}.
-     */
+    /** Stops using a departed backend as a fallback for the named application. */
     void removeRetained(String source, String name) {
         change(name, application -> application.withoutRetained(source, context));
     }
@@ -374,10 +369,7 @@ final class ApplicationTable {
                 .toList();
     }
 
-    /**
-     * Forgets an application that has no backends left, without waiting for its reserved routes to expire. Does nothing
-     * if it still has a backend.
-     */
+    /** If the application has no backends left, removes it and releases its reserved routes immediately. */
     void forgetIfOnlyRemembered(String name) {
         change(
                 name,
@@ -392,10 +384,10 @@ final class ApplicationTable {
     }
 
     /**
-     * Registers all applications again after a change that may rename some, for example from {@code blog@example.com}
-     * to {@code blog}. The old names release their routes at once, so that the new names can take them.
+     * Registers all applications again under their current names. For example, {@code blog@example.com} may have become
+     * {@code blog}. Routes move to the new names immediately.
      *
-     * @param replaceAll resubmits every announcement, including those of backends that have left the cluster
+     * @param replaceAll resubmits the announcements of all backends, including departed backends
      */
     void rename(Runnable replaceAll) {
         List<String> served = namesOf(RegisteredApplication::hasOffers);
@@ -411,10 +403,10 @@ final class ApplicationTable {
     }
 
     /**
-     * Updates the applications of {@code source}, which is a backend, a lease or the configuration.
+     * Updates the applications of one source: a backend, a lease or the configuration.
      *
-     * @param mayBeGone names of applications to remove from {@code source} unless they are in {@code offers}
-     * @param removed tests whether an application was deleted on purpose, in which case its routes do not stay reserved
+     * @param mayBeGone the applications to remove if {@code offers} no longer contains them
+     * @param removed tests whether an application was deleted on purpose. If so, its routes are released at once
      */
     void replace(String source, Set<String> mayBeGone, Map<String, Offer> offers, Predicate<String> removed) {
         refusals.remove(source);
@@ -445,8 +437,8 @@ final class ApplicationTable {
     }
 
     /**
-     * Limits the heap used for remembering the operator's applications after their backends have left. Those that have
-     * been gone longest are forgotten first, to make room for running applications.
+     * Forgets the operator's stopped applications, oldest first, if they use too much heap. This leaves room for
+     * running applications.
      */
     private void limitTrustedRemembered() {
         List<RegisteredApplication> latestFirst = leftovers.values().stream()
@@ -463,9 +455,11 @@ final class ApplicationTable {
     }
 
     /**
-     * Limits the heap used for remembering tenants' applications that are no longer announced. Otherwise, a tenant that
-     * announced new names every second could fill the heap. Each tenant gets at most a quarter of the budget, so that
-     * it cannot displace other tenants. Members with identical token rights count as one tenant.
+     * Limits the heap used to remember tenants' former applications. Without a limit, a tenant could fill the heap by
+     * constantly announcing new names.
+     *
+     * <p>Each tenant gets at most a quarter of the budget, which leaves room for the others. Members whose tokens grant
+     * identical rights count as one tenant.
      */
     private void limitRemembered() {
         List<RegisteredApplication> latestFirst = leftovers.values().stream()
@@ -508,7 +502,7 @@ final class ApplicationTable {
         });
     }
 
-    /** Returns when {@link #expire} must next be called. */
+    /** Returns the deadline for the next call to {@link #expire}. */
     Optional<Uptime> deadline(Duration rememberFor) {
         return leftovers.values().stream()
                 .flatMap(application ->

@@ -28,9 +28,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Completes each {@code auth} filter with the tenant that it belongs to and the login service that it names. Also
- * decides which cookies and passwords to strip from each application's requests, so that tenants cannot read other
- * people's credentials. An instance is used for a single spec.
+ * Resolves the tenant and login service of each {@code auth} filter. Also decides which cookies and passwords to strip
+ * from each application's requests, so that tenants cannot read other people's credentials. Create a new instance for
+ * each proxy configuration.
  */
 final class AuthBinding {
 
@@ -80,9 +80,8 @@ final class AuthBinding {
             } else if (!locksOutItsLogin(upstream.name(), filter, auth)) {
                 AuthSpec.Scope scope = scope(upstream.name(), filter, auth);
                 FilterSpec bound = filter.map(same -> auth.in(scope));
-                // If the filter names an unknown authentication service, extend it to the whole domain. The proxy
-                // cannot strip that service's identity headers without knowing them, so clients could forge them on any
-                // path left uncovered.
+                // If the login service is unknown, protect the whole domain. We cannot tell which identity headers to
+                // strip, so clients could forge them on any unprotected path.
                 filters.add(
                         !auth.login().isEmpty() && scope.login().isEmpty() ? AuthSpec.forWholeDomains(bound) : bound);
             }
@@ -91,8 +90,8 @@ final class AuthBinding {
     }
 
     /**
-     * Returns whether an {@code auth} filter would require users to sign in before they can reach the sign-in page.
-     * This happens when a default filter for all applications also covers the application that serves that page.
+     * Returns whether an {@code auth} filter would block its own login page. For example, a global filter also applies
+     * to the application that hosts the login service.
      */
     private boolean locksOutItsLogin(String name, FilterSpec filter, AuthSpec auth) {
         return !(filter instanceof ConditionalSpec conditional
@@ -122,8 +121,8 @@ final class AuthBinding {
     }
 
     /**
-     * Returns whether requests to a tenant's application carry credentials that the operator manages: either passwords
-     * or a login session.
+     * Returns whether a tenant's application is protected by the operator's passwords or by one of the operator's
+     * logins.
      */
     static boolean usesOperatorsLogin(RegistryPolicy policy, String name, List<FilterSpec> filters, Set<String> hosts) {
         List<FilterSpec> withLogin = filters.stream()
@@ -145,10 +144,7 @@ final class AuthBinding {
         return Optional.of(login);
     }
 
-    /**
-     * Reports that application {@code name} cannot use its login service on the {@code affected} hosts. Does nothing if
-     * that list is empty.
-     */
+    /** Reports that an application's login service does not work for the given hosts, if there are any. */
     private void report(String name, List<String> affected, LoginMisfit misfit) {
         if (!affected.isEmpty()) {
             problems.addForSettings(RegistryProblem.AUTH_LOGIN_UNUSABLE.about(
@@ -194,8 +190,8 @@ final class AuthBinding {
                 cookies.addAll(login.cookies());
             }
         }
-        // If a tenant's application uses forward auth, strip every user's password from its requests. The auth service
-        // may accept passwords, and we cannot tell which user names belong to it.
+        // A tenant must not see passwords that are meant for a forward auth service. We do not know that service's user
+        // names, so strip the passwords of all users.
         boolean forwardsPasswords =
                 !tenants.isEmpty() && used.stream().anyMatch(login -> login.kind() instanceof LoginConfig.Forward);
         Set<String> users = forwardsPasswords ? Set.of(AuthGuardSpec.ANY_USER) : foreignUsers(name, tenants);
@@ -218,10 +214,10 @@ final class AuthBinding {
     }
 
     /**
-     * Prevents a rate limit from being keyed on the Authorization header.
+     * Prevents a rate limit from using the Authorization header as its key.
      *
-     * <p>Otherwise a tenant could use the limit to guess passwords. Once a real user has hit the limit, a request with
-     * the same password also gets 429, which reveals that the guess was right.
+     * <p>Such a limit would let a tenant test password guesses. A correct guess would share the real user's counter,
+     * and get a 429 whenever that user is over the limit.
      */
     private static FilterSpec blindToPasswords(FilterSpec filter) {
         return filter instanceof RateLimitSpec limit && limit.header().equalsIgnoreCase("Authorization")
@@ -243,9 +239,9 @@ final class AuthBinding {
     }
 
     /**
-     * Returns the users whose passwords must be stripped from requests to the application {@code name}. A browser sends
-     * a password to every path on a host, so a tenant at {@code /blog} would otherwise see the password for someone
-     * else's {@code /admin}.
+     * Returns the users whose passwords the given application must not receive. A browser sends a password to every
+     * path on a host. Unless the proxy strips it, a tenant serving {@code /blog} would see someone else's password for
+     * {@code /admin}.
      */
     private Set<String> foreignUsers(String name, Set<String> tenants) {
         if (tenants.isEmpty() || passwords.isEmpty()) {
@@ -281,8 +277,8 @@ final class AuthBinding {
     }
 
     /**
-     * Returns the tenants that can see the requests of application {@code name}, because they own it or run one of its
-     * endpoints. The operator is not listed.
+     * Returns the tenants that can see an application's requests. These are the application's owner and any tenant that
+     * runs one of its endpoints. The operator is not included.
      */
     private Set<String> tenants(String name) {
         RegisteredApplication application = application(name);

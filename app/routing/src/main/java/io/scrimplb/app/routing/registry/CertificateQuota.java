@@ -19,8 +19,8 @@ final class CertificateQuota {
      */
     static final int MAX_NAMES_PER_TOKEN = 50;
     /**
-     * Maximum number of certificate names for all members with join tokens together. This is half of what the
-     * {@code acme} module handles, which leaves room for the operator's names.
+     * Maximum number of certificate names across all tenants. The {@code acme} module can handle twice as many, which
+     * leaves room for the operator's names.
      */
     static final int MAX_LIMITED_NAMES = 1_000;
     /**
@@ -32,8 +32,8 @@ final class CertificateQuota {
     private static final Uptime IN_USE = new Uptime(Duration.ofSeconds(Long.MAX_VALUE));
 
     /**
-     * The time at which each host name stopped being used, or {@link #IN_USE} if it is still used. The names are
-     * grouped by the rights of the join token that requested them.
+     * The host names in each tenant's quota, keyed by the tenant's rights. Each name maps to the time of its release,
+     * or to {@link #IN_USE}.
      */
     private final Map<Claims, Map<String, Uptime>> names = new HashMap<>();
 
@@ -41,9 +41,8 @@ final class CertificateQuota {
     private boolean refused;
 
     /**
-     * Returns a copy of this quota for the next routing plan. The copy treats every host name as unused until {@code
-     * grant} is called for it again. Names that have been unused for {@code COUNTED} are dropped, which frees their
-     * quota.
+     * Returns a copy of this quota for the next routing plan, with all host names marked as unused. The caller must
+     * call {@code grant} for each name that is still in use. An unused name expires after the {@code COUNTED} period.
      */
     CertificateQuota next(Uptime now) {
         CertificateQuota next = new CertificateQuota();
@@ -60,8 +59,11 @@ final class CertificateQuota {
     }
 
     /**
-     * Counts {@code host} toward the quota of the tenant with {@code rights}, and returns whether a certificate may be
-     * ordered for it. Call this first for the hosts that are already counted (see {@link #has}), and then for new ones.
+     * Tries to add a host name to a tenant's quota. Call this for {@linkplain #has previously granted} names first, and
+     * then for new names.
+     *
+     * @param rights identifies the tenant
+     * @return whether a certificate may be ordered for the host
      */
     boolean grant(Claims rights, String host) {
         Map<String, Uptime> own = names.computeIfAbsent(rights, token -> new HashMap<>());

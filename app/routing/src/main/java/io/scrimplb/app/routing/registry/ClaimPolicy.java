@@ -8,19 +8,18 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Defines which ports and domains backends may claim, and the defaults that apply to them.
+ * Defines which ports and domains backends may use.
  *
- * @param allowedListenPorts the listen ports that a backend may request; the default listen port is always allowed
- * @param allowedDomains the domains that a backend may claim, in lower case. An empty list or {@code *} allows any
- *     domain. {@code shop.example.com} allows that host only. {@code *.example.com} allows all hosts and wildcards
- *     below {@code example.com} at any depth, but not {@code example.com} itself. If domains are restricted, an
- *     application without domains is rejected because it would match every host
- * @param defaultListenPort the port that is always open and is used by applications without a listen port; 0 selects an
- *     ephemeral port for tests
+ * <p>A domain pattern is a host or a wildcard. For example, {@code *.example.com} allows subdomains at any depth, but
+ * not {@code example.com} itself. If domains are restricted, every application must name its domains.
+ *
+ * @param allowedListenPorts the ports that backends may request in addition to the default port
+ * @param allowedDomains the lower-case domain patterns. An empty list or {@code *} allows any domain
+ * @param defaultListenPort the default port, which is always open. Tests pass 0 for an ephemeral port
  * @param defaults the default application settings
  * @param tls determines which listeners use TLS
- * @param names determines which tenants may use plain application names
- * @param consoleDomain the console's host, on which no application gets any route
+ * @param names determines which tenants may use unqualified application names
+ * @param consoleDomain the host reserved for the web console
  */
 public record ClaimPolicy(
         List<PortRange> allowedListenPorts,

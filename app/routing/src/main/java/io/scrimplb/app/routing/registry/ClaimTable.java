@@ -21,9 +21,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records which routes each application has requested (its claims), by host. When an application requests the same
- * paths on several hosts, those hosts share one list of claims, so each additional host costs only a map entry. {@link
- * RouteAssignment} resolves conflicts between the claims.
+ * Records the routes that applications have claimed, by host. {@link RouteAssignment} resolves conflicts between
+ * claims. To save memory, hosts with identical claims can share one list.
  */
 final class ClaimTable {
     /** Maximum size of the saved claims. This is enough for about 40,000 hosts with one path each. */
@@ -44,7 +43,7 @@ final class ClaimTable {
         this.policy = policy;
     }
 
-    /** Creates a copy-on-write copy of {@code previous}, the table of the previous plan. */
+    /** Creates a copy that shares its data with {@code previous} until the first modification. */
     ClaimTable(ClaimTable previous) {
         this(previous.policy);
         hosts = previous.hosts;
@@ -90,7 +89,7 @@ final class ClaimTable {
         return sequence;
     }
 
-    /** Returns, for each host, the paths that applications have requested on it, highest priority first. */
+    /** Returns the route claims by host. Each list is sorted by priority, highest first. */
     SortedMap<String, List<RouteClaim>> hosts() {
         return Collections.unmodifiableSortedMap(hosts);
     }
@@ -109,18 +108,17 @@ final class ClaimTable {
     }
 
     /**
-     * Replaces the routes that {@code application} requests. Routes are first come, first served, so a path that it has
-     * requested before keeps its position in the queue.
+     * Replaces an application's route claims. Unchanged claims keep their priority.
      *
-     * @param before the requests passed as {@code after} in the previous call
+     * @param before the routes that the application requested last time
      */
     void replace(String application, Collection<RouteClaim.Request> before, Collection<RouteClaim.Request> after) {
         apply(new Change(application, false, after, ++sequence), before);
     }
 
     /**
-     * Replaces the routes to block if {@code application} disappears; see {@link ClosedPaths}. The routes that the
-     * application requests for normal service are stored separately and do not change.
+     * Replaces the application's {@linkplain ClosedPaths closed paths}, without affecting its normal routes. Closed
+     * paths stay blocked while the application is missing.
      */
     void replaceClosed(
             String application, Collection<RouteClaim.Request> before, Collection<RouteClaim.Request> after) {
@@ -284,11 +282,11 @@ final class ClaimTable {
     }
 
     /**
-     * Gives applications defined in files priority over containers that request the same path on {@code host}. Both
-     * must belong to the same tenant, or both to the operator.
+     * Gives applications defined in files precedence over containers that claim the same path on the host. Applies only
+     * if both belong to the same tenant, or both to the operator.
      *
-     * <p>Applications queue for a path, and each file moves directly ahead of the container. Moving the container back
-     * instead could hand the path to a third application queued between them.
+     * <p>Claims for a path form a queue, and the file's claim moves just ahead of the container's. Moving the
+     * container's claim back instead could hand the path to a third application.
      */
     private void moveFilesForward(String host, FilePriority priority) {
         for (RouteClaim claim : at(host)) {
@@ -309,10 +307,7 @@ final class ClaimTable {
         }
     }
 
-    /**
-     * Gives some of an application's {@code paths} on {@code host} the priority {@code position}. The other paths in
-     * {@code claim} keep their priority.
-     */
+    /** Changes the priority of some of a claim's paths, by moving them into a new claim. */
     private void move(String host, RouteClaim claim, List<String> paths, Claimant position) {
         unshare();
         sequence++;
@@ -338,18 +333,18 @@ final class ClaimTable {
         before.forEach(request -> concerned.addAll(request.routes().hosts()));
         change.requests.forEach(request -> concerned.addAll(request.routes().hosts()));
         concerned.forEach(change::at);
-        // Reassign the ports only after all hosts have been updated. Midway through, the application may briefly have
-        // no routes on its port, and would lose the port to another application.
+        // Reassign the ports last. During the update, the application may briefly have no routes, which must not cost
+        // it its port.
         change.touched.forEach(PortUsage::settle);
         change.replaceAbsentPortHolders();
         change.touched.stream().filter(PortUsage::isEmpty).forEach(port -> ports.remove(port.port()));
     }
 
     /**
-     * Updates the table, host by host, when one application changes its routes.
+     * Applies one application's route changes to the table, host by host.
      *
-     * <p>Many hosts end up with equal lists of routes, so they share one cached list to save memory. The cache compares
-     * keys by identity, because repeatedly hashing lists with thousands of elements would take seconds.
+     * <p>To save memory, hosts with equal routes share one list. Lists are looked up by identity, because hashing long
+     * lists is too slow.
      */
     private final class Change {
         private final String application;
@@ -490,10 +485,10 @@ final class ClaimTable {
         }
 
         /**
-         * Returns the routes that the application now requests on {@code host}, highest priority first.
+         * Returns the application's route claims on a host, highest priority first. Older claims win conflicts, so an
+         * unchanged claim keeps its age.
          *
-         * @param own the routes that it requested there before. These keep their position in the queue, because routes
-         *     are first come, first served
+         * @param own the application's previous claims on this host
          */
         private List<RouteClaim> claimsAt(String host, List<RouteClaim> own) {
             List<RouteClaim> created = new ArrayList<>();
@@ -534,8 +529,8 @@ final class ClaimTable {
         }
 
         /**
-         * Adds {@code paths} to {@code created}. If an element has the same port, kind and claimant, the paths are
-         * merged into it.
+         * Adds a claim for {@code paths} to the list {@code created}. Claims with the same port, kind and claimant are
+         * merged.
          */
         private void add(List<RouteClaim> created, RouteSet routes, Claimant claimant, List<String> paths) {
             if (paths.isEmpty()) {

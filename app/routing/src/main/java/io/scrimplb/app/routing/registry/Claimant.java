@@ -4,15 +4,14 @@ import io.scrimplb.membership.Claims;
 import java.util.Comparator;
 
 /**
- * An application's position in the queue for a route. The application that sorts first gets the route. Rank is compared
- * first, and within a rank the earliest request wins.
+ * An application that competes for a route. The highest rank wins. Within a rank, the earliest claim wins.
  *
- * <p>An application can be <em>promoted</em> to just ahead of another, whose sequence number it then adopts. This is
- * how application files overtake containers.
+ * <p><em>Promotion</em> moves a claimant just ahead of a competitor by copying the competitor's sequence number. It is
+ * used to give application files priority over containers.
  *
- * @param sequence a counter that says when the route was requested; lower is earlier
- * @param rights what the join token of the application's backends allows; unlimited for the operator's machines
- * @param promotedFrom the sequence number before the promotion, or 0 if there was none
+ * @param sequence the order in which claims were made; lower is earlier
+ * @param rights the rights granted by the backends' join token; unlimited for the operator's machines
+ * @param promotedFrom the original sequence number, or 0 if the claimant was not promoted
  */
 record Claimant(Rank rank, long sequence, String application, Claims rights, long promotedFrom)
         implements Comparable<Claimant> {
@@ -21,20 +20,23 @@ record Claimant(Rank rank, long sequence, String application, Claims rights, lon
             .thenComparingLong(Claimant::promotedFrom)
             .thenComparing(Claimant::application);
 
-    /** Who is requesting a route, from highest to lowest priority. A higher rank wins no matter who asked first. */
+    /**
+     * The priority of a claim to a route. The constants are listed from highest to lowest. A higher rank always wins,
+     * even against an earlier claim.
+     */
     enum Rank {
         /** The load balancer's own configuration file. */
         STATIC,
         /** The operator's machines: members with the cluster secret, or with a token without limits. */
         TRUSTED,
         /**
-         * An operator's application whose machines are gone. Its routes return 503 until another trusted application
-         * claims them. Tenants cannot take them over, for example during a restart.
+         * An operator's application that has lost all its backends, for example during a restart. Its routes return
+         * 503. The operator's other applications may take over the routes, but tenants may not.
          */
         TRUSTED_REMEMBERED,
         /**
-         * A placeholder that keeps the routes of an operator's application blocked while the application is gone. It
-         * never expires. See {@link ClosedPaths}.
+         * An operator's application that is gone, but whose routes must stay blocked. The block never expires; see
+         * {@link ClosedPaths}.
          */
         TRUSTED_CLOSED,
         /** A tenant's application. */
@@ -44,10 +46,7 @@ record Claimant(Rank rank, long sequence, String application, Claims rights, lon
          * application outranks it.
          */
         LIMITED_REMEMBERED,
-        /**
-         * A placeholder that keeps the routes of a tenant's application blocked while the application is gone. See
-         * {@link ClosedPaths}.
-         */
+        /** A tenant's application that is gone, but whose routes must stay blocked; see {@link ClosedPaths}. */
         LIMITED_CLOSED;
 
         boolean limited() {
@@ -64,8 +63,8 @@ record Claimant(Rank rank, long sequence, String application, Claims rights, lon
         }
 
         /**
-         * Returns whether an application keeps its seniority for a route when its rank changes to {@code other}. If
-         * not, it is treated as having just requested the route.
+         * Returns whether an application keeps its place in line when its rank changes to {@code other}. If not, its
+         * route claims are treated as new.
          */
         boolean isLike(Rank other) {
             return this == other || (limited() && other.limited() && !closed() && !other.closed());

@@ -14,29 +14,26 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The routes to block when an application with protective filters, such as a password, is gone. They then answer 503
- * instead of reaching another application; see {@link ClosedPaths}. Load balancers save and exchange these records, and
- * the later timestamp wins. Immutable.
+ * Remembers the routes of a protected application, such as one that requires a password. If the application disappears,
+ * these routes answer 503 so that requests cannot reach another application; see {@link ClosedPaths}. Load balancers
+ * save and exchange these records, and the newest record wins. Immutable.
  *
  * @param name the name of the application, as in {@link ApplicationNames}
  * @param rights identifies the tenant or operator that runs the application
- * @param places the routes to block. After they are unblocked, the record stays as an empty tombstone, so that a stale
- *     copy cannot block them again
+ * @param places the routes to block. An empty list makes this record a tombstone, which keeps stale copies from
+ *     blocking the routes again
  * @param stampMillis when the record was written, in milliseconds since 1970
  * @param removed whether the record was written by {@code scrimp remove}
  * @param rivals the applications and endpoints that must not take over the routes; empty in a tombstone
  */
 public record ClosedPath(
         String name, Claims rights, List<Place> places, long stampMillis, boolean removed, Rivals rivals) {
-    /**
-     * Converts text length to routes, the unit of the storage limits. A record is charged one extra route for every
-     * this many characters in its names, domains, paths and rights.
-     */
+    /** Storage limits are measured in routes. Every 100 characters of text in a record count as one extra route. */
     private static final int CHARS_PER_ROUTE = 100;
 
     /**
-     * How many domains an unparseable domain is charged as in the storage limits. We cannot tell which site was meant,
-     * so its paths must be blocked on every site of that tenant or operator.
+     * For storage limits, an unparseable domain counts as 50 domains. We cannot tell which site was meant, so paths
+     * must be blocked on all of the owner's sites.
      */
     private static final int DOMAINS_IF_UNKNOWN = 50;
 
@@ -54,15 +51,15 @@ public record ClosedPath(
     }
 
     /**
-     * The port, domains and paths of an application, before any validation.
+     * The port, domains and paths that an application requested.
      *
-     * <p>Each load balancer works out the routes to block from these values and its current policy. Blocking therefore
-     * still works after the default port changes, and a tenant can block only routes that its token allows.
+     * <p>The values are stored unvalidated. Each load balancer applies its current policy to them when it computes the
+     * routes to block. For example, it fills in the current default port and drops domains that a tenant's token does
+     * not allow.
      *
-     * @param protocol every HTTP protocol is stored as {@code HTTP}. Routes of {@code tcp} and {@code udp} applications
-     *     are never blocked
-     * @param listenPort null for the default port
-     * @param domains empty for any host
+     * @param protocol the protocol, with all HTTP variants stored as {@code HTTP}. TCP and UDP routes are never blocked
+     * @param listenPort the port, or null for the default
+     * @param domains the domains, or empty for any host
      * @param permitted true for a static backend, which may use any port and domain
      */
     public record Place(
@@ -83,9 +80,9 @@ public record ClosedPath(
         public Place {
             protocol = protocol.isHttp() ? ApplicationProtocol.HTTP : protocol;
             domains = domains.stream().sorted().toList();
-            // Do not block "/" unless a specific domain is known. Without domains, the application is the catch-all, so
-            // its requests cannot fall through to another. With an unparseable domain, blocking "/" would take down
-            // every site of this tenant or operator.
+            // Never block "/" without a known domain. If the application has no domains, it is the catch-all, so its
+            // requests cannot fall through to another application. If its domain is unparseable, blocking "/" would
+            // take down all of the owner's sites.
             boolean anyHost = domains.stream().allMatch(Application.UNKNOWN_DOMAIN::equals);
             paths = paths.stream()
                     .filter(path -> !(anyHost && path.equals("/")))
@@ -102,10 +99,7 @@ public record ClosedPath(
                     permitted);
         }
 
-        /**
-         * Returns whether requests for these routes could be routed to another application if this application
-         * disappeared.
-         */
+        /** Returns whether another application could receive this application's requests during an outage. */
         public boolean canFallThrough() {
             return !protocol.takesWholePort() && !paths.isEmpty();
         }
@@ -137,8 +131,8 @@ public record ClosedPath(
     }
 
     /**
-     * Returns the size of this record for the storage limits in {@link ClosedPaths}. Each combination of domain and
-     * path counts as 1, and long texts add more. The result is at least 1.
+     * Returns how much this record counts towards the storage limits of {@link ClosedPaths}. The result is the number
+     * of domain-path combinations (at least 1), plus a surcharge for long strings.
      */
     int routes() {
         int routes = 0;

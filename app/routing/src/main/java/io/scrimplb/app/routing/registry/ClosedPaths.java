@@ -28,24 +28,25 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps requests from bypassing an application's protective filters when the application disappears. For example, if a
- * password-protected {@code /admin} stops, its requests must not fall through to the unprotected application at {@code
- * /}. Its routes are blocked ("closed") instead, and answer 503. An application with an unreadable definition is
- * treated the same way, because it may have such filters. Not thread-safe.
+ * Blocks ("closes") the routes of a protected application when that application disappears. Not thread-safe.
  *
- * <p>The routes are recorded in a {@link ClosedPath} as soon as the application is announced. That record reserves them
- * in the {@link ClaimTable} at a low priority, so it takes effect only when the application is gone.
+ * <p>For example, suppose a password-protected application at {@code /admin} stops. Requests for {@code /admin} then
+ * get 503 instead of falling through to the unprotected application at {@code /}. An application with an unreadable
+ * definition is assumed to be protected.
  *
- * <p>The application's owner (a tenant or the operator) unblocks the routes by deploying a replacement or running
- * {@code scrimp remove}. An application that was already competing for them is not a replacement; see {@link Rivals}.
+ * <p>As soon as an application is announced, its routes are recorded in a {@link ClosedPath} and reserved in the {@link
+ * ClaimTable}. The reservation has a low priority, so it takes effect only when the application is gone.
  *
- * <p>A <em>source</em> in this class is a backend, a lease or a static backend.
+ * <p>The tenant or operator can unblock the routes by deploying a replacement or running {@code scrimp remove}. An
+ * application that was already competing for the routes does not count as a replacement; see {@link Rivals}.
+ *
+ * <p>In this class, a <em>source</em> is a backend, a lease or a static backend.
  */
 final class ClosedPaths {
     /**
-     * Maximum number of routes stored for the operator's applications, as counted by {@link ClosedPath#routes}. Routes
-     * beyond the limit are not blocked when their application stops. Stored routes are never evicted, because that
-     * would unblock them. The two tenant limits below work the same way.
+     * Maximum number of routes stored for the operator's applications; see {@link ClosedPath#routes}. At the limit, new
+     * routes are not stored, so they will not be blocked when their application stops. Evicting old routes instead
+     * would unblock them.
      */
     static final int MAX_ROUTES_OF_OPERATOR = 5_000;
 
@@ -56,42 +57,43 @@ final class ClosedPaths {
     static final int MAX_ROUTES_OF_TENANTS = 5_000;
 
     /**
-     * Maximum total size of the tombstones, measured in routes like the other limits. A tombstone records that an
-     * application's routes were unblocked, so that a stale copy of its entry cannot block them again. The oldest
-     * tombstones are dropped first.
+     * The storage limit for tombstones, in the same unit as the route limits above. The oldest tombstones are dropped
+     * first.
+     *
+     * <p>A tombstone records that an application's routes were unblocked. It keeps stale data from blocking them again.
      *
      * <p>Together, the limits in this class keep the saved file within 3 MB.
      */
     static final int MAX_REOPENED = 2_000;
 
     /**
-     * Maximum number of vanished containers whose filters are remembered, per tenant and for the operator. It applies
-     * only to containers that leave no blocked routes behind. Users never see those records, so without a limit they
-     * would pile up and fill the storage.
+     * How many leftover container records to keep per tenant or operator. A protected container's filters are
+     * remembered after the container is gone. If no routes are blocked, users cannot see or delete that record, so it
+     * must be pruned automatically.
      */
     private static final int MAX_GONE_CONTAINERS = 50;
 
     /**
-     * How long an application must be without a backend before a warning says that its routes are blocked. The delay
-     * keeps an ordinary restart from causing a warning.
+     * The delay before warning that a stopped application's routes are blocked. It is long enough that an ordinary
+     * restart causes no warning.
      */
     private static final Duration REPORT_AFTER = Duration.ofSeconds(15);
 
     /**
-     * Maximum number of warnings about blocked applications, for the operator and for each tenant. Also the maximum
-     * number of sites listed in one warning.
+     * Maximum number of "routes are blocked" warnings per tenant or operator. Also the maximum number of sites listed
+     * in one warning.
      */
     private static final int MAX_REPORTED = 20;
 
     /**
-     * What this class needs to know about one announced endpoint.
+     * Describes an announced endpoint, for deciding which routes to block.
      *
      * @param rights identifies the tenant or operator that runs the application
-     * @param closes whether to block the routes when the application stops. True if it has protective filters or an
-     *     unreadable definition
-     * @param readable false if nothing but the routes could be parsed
-     * @param accepted whether the load balancer accepted the whole definition. Only then can it unblock earlier routes
-     * @param ofContainer whether the definition comes from the labels of a container
+     * @param closes whether to block the routes when the application stops. True if the application is protected or its
+     *     definition is unreadable
+     * @param readable whether the whole definition could be parsed, rather than just its routes
+     * @param accepted whether the definition passed validation. Only an accepted definition can unblock routes
+     * @param ofContainer whether the definition comes from a container's labels
      */
     record Definition(
             String name,
@@ -130,9 +132,10 @@ final class ClosedPaths {
     }
 
     /**
-     * The routes of a currently announced application that must be blocked if it stops.
+     * The routes that a protected application currently announces. These routes must be blocked if the application
+     * stops.
      *
-     * @param readable false if nothing but the routes could be parsed
+     * @param readable false if only the routes could be parsed from the application's definition
      */
     private record Offered(Key key, Place place, boolean readable) {}
 
@@ -141,26 +144,26 @@ final class ClosedPaths {
     private final ClaimTable claims;
 
     /**
-     * The routes to block when an application is gone, by application name. Each immutable list has one element per
-     * tenant (or operator) that uses the name.
+     * For each application name, the routes to block if the application stops. Several tenants may use the same name,
+     * so each value is an immutable list with one record per tenant or operator.
      */
     private final Map<String, List<ClosedPath>> entries = new TreeMap<>();
 
     /**
-     * The low-priority placeholder routes that this class has added to {@code claims}, by application name. They answer
-     * 503 once the application is gone.
+     * The placeholder routes that answer 503 when an application is gone, keyed by application name. This class has
+     * registered these routes in {@code claims} with a low priority.
      */
     private final Map<String, List<RouteClaim.Request>> requests = new HashMap<>();
 
     /**
-     * The names of applications with an unparseable domain. Their paths are blocked on every site of the same tenant or
-     * operator, so they must be revisited whenever sites come or go.
+     * The names of applications with an unparseable domain. The paths of such an application are blocked on all sites
+     * of its tenant or operator. The blocked routes must therefore be recomputed whenever a site is added or removed.
      */
     private final Set<String> withUnknownDomain = new TreeSet<>();
 
     /**
-     * The currently announced applications that have protective filters or an unreadable definition, keyed by backend
-     * or lease.
+     * For each backend or lease, the announced applications that need protection. An application needs protection if it
+     * has a protective filter, such as a password, or if its definition cannot be read.
      */
     private final Map<String, Set<Offered>> offered = new HashMap<>();
 
@@ -204,17 +207,15 @@ final class ClosedPaths {
     }
 
     /**
-     * Processes the current applications of {@code source}, such as a backend. If an application has protective filters
-     * or an unreadable definition, its routes are stored so that they can be blocked later. If it replaces an earlier
-     * application, that application's routes are unblocked.
+     * Processes the applications that a backend or other source now announces. The routes of protected or unreadable
+     * applications are stored so that they can be blocked later. The routes of replaced applications are unblocked.
      */
     void define(String source, List<Definition> definitions, Instant now) {
         Set<Offered> own = new LinkedHashSet<>();
         for (Definition definition : definitions) {
             if (definition.needsEntry()) {
-                // When an edit makes a definition unreadable, the backend keeps serving the last valid one and
-                // announces both. If their routes are the same, treat the definition as readable, because those routes
-                // still work.
+                // After a bad edit, a backend announces both the broken definition and the last valid one. If their
+                // routes are the same, the valid definition still serves them, so treat both as readable.
                 boolean readable = definition.readable()
                         || definitions.stream()
                                 .anyMatch(other -> other.readable()
@@ -236,8 +237,10 @@ final class ClosedPaths {
     }
 
     /**
-     * Limits how many vanished containers are remembered for the tenant or operator {@code owner}. All but the newest
-     * {@link #MAX_GONE_CONTAINERS} are forgotten. Containers that left blocked routes behind are exempt.
+     * Deletes old records of containers that no longer exist, keeping at most {@link #MAX_GONE_CONTAINERS} records.
+     * Records that block routes are neither counted nor deleted.
+     *
+     * @param owner the tenant or operator whose records are pruned
      */
     private void forgetGoneContainers(Claims owner, Instant now) {
         Set<Key> present = allOffered().stream().map(Offered::key).collect(Collectors.toSet());
@@ -252,15 +255,11 @@ final class ClosedPaths {
     }
 
     /**
-     * Unblocks old routes now that {@code definition} has been deployed in their place. This affects:
+     * Unblocks routes after a deployment. Two kinds of route are unblocked: the application's previous routes, and
+     * routes that it takes over from another application of the same owner. A route stays protected while any backend
+     * still announces it.
      *
-     * <ul>
-     * <li>routes that the same application used before
-     * <li>routes that it takes over from other applications of the same tenant or operator
-     * </ul>
-     *
-     * <p>Routes that a backend still announces are kept. If the application was flagged as deleted by {@code scrimp
-     * remove}, that flag is cleared.
+     * <p>Also clears the "removed" flag set by {@code scrimp remove}.
      */
     private void reopenReplaced(Definition definition, Instant now) {
         if (isRemoved(definition.key())) {
@@ -304,9 +303,9 @@ final class ClosedPaths {
     }
 
     /**
-     * Records who must not take over when an application with protective filters stops. These {@link Rivals} are the
-     * applications and endpoints that already compete for its routes. They must be recorded now, because later they
-     * would look like a deliberate replacement.
+     * Records which competitors must not take over each protected application's routes; see {@link Rivals}. This must
+     * happen while the application is running. Once it has stopped, a competitor looks just like an intended
+     * replacement.
      */
     void followRivals(Map<String, RegisteredApplication> applications, Instant now) {
         withUnknownDomain.forEach(this::claim);
@@ -340,31 +339,32 @@ final class ClosedPaths {
     }
 
     /**
-     * Returns the exclusion list {@code known}, updated from the current endpoints of {@code application}. An endpoint
-     * can be excluded for having conflicting filters, or for belonging to another tenant.
+     * Returns an updated exclusion list, based on the application's current endpoints. An endpoint can be excluded from
+     * traffic because it has conflicting filters or belongs to another tenant.
+     *
+     * @param known the previous exclusion list
      */
     private Rivals withOffers(Rivals known, Key key, RegisteredApplication application) {
         Rivals rivals = application.withoutSettled(known);
         for (Offer offer : application.offers()) {
             if (!offer.rights().equals(key.rights()) && rivals.isWaiting(key.name())) {
-                // Exclude this backend, because it belongs to another tenant. Otherwise, its filters would take effect
-                // while the original tenant is offline. The original tenant would then be rejected on its return for
-                // having different filters.
+                // Exclude another tenant's backend. Otherwise it could impose its own filters while the rightful tenant
+                // is offline. The rightful tenant would then be locked out for having different filters.
                 rivals = rivals.withForeign(offer);
             }
         }
         Offer decisive =
                 application.mayHaveRivals() ? application.decisiveOffer().orElse(null) : null;
-        // Remember the application's current filters, and exclude endpoints whose filters differ. Skip this if our
-        // filters come from an outdated container, which happens when a peer has just told us about a newer one.
+        // Record the application's current filters, and exclude endpoints with different filters. If a peer knows a
+        // newer container, our information is stale, so change nothing.
         return decisive != null && rivals.newerThan(decisive).isEmpty() && isProtected(application.name(), decisive)
                 ? application.withLeftOut(application.withContainersInForce(rivals, decisive), decisive)
                 : rivals;
     }
 
     private boolean isProtected(String name, Offer offer) {
-        // Matching the name is not enough, so check the settings too. A backend can run several containers under one
-        // application name, and only some may have protective filters.
+        // Check this endpoint's own settings too. Several containers can share an application name, and some of them
+        // may lack the protective filters.
         return offered
                         .getOrDefault(offer.isStatic() ? Source.Configuration.handleOf(name) : offer.source(), Set.of())
                         .stream()
@@ -373,8 +373,7 @@ final class ClosedPaths {
     }
 
     /**
-     * Returns one list for each port and path in {@code onHost}. The list holds the applications that request that
-     * route, highest priority first.
+     * Groups one host's claims by port and path. Each group lists the competing applications, highest priority first.
      */
     private static Collection<List<Claimant>> byRoute(List<RouteClaim> onHost) {
         Map<PortPath, List<Claimant>> claimants = new HashMap<>();
@@ -388,12 +387,12 @@ final class ClosedPaths {
     }
 
     /**
-     * Works out which applications must not take over a route that another application protects with filters. A
-     * competitor is exempt if it has protective filters too and belongs to the same tenant or operator.
+     * Finds the applications that must not take over a protected route, such as a route with a password. Another
+     * protected application may take over if it has the same owner.
      *
      * @param inOrder the applications that request the route, highest priority first
-     * @param present the applications with protective filters that are currently announced
-     * @param found the competitors of each such application; updated by this method
+     * @param present the protected applications that are currently announced
+     * @param found receives the excluded applications for each protected application
      */
     private void addClaimants(List<Claimant> inOrder, Set<Key> present, Map<Key, Rivals> found) {
         for (Claimant closed :
@@ -408,8 +407,8 @@ final class ClosedPaths {
                         || (isProtected && !(foreign && other.rank().closed()))) {
                     continue;
                 }
-                // Decide whether 'other' must be kept from taking over this route. If both applications have protective
-                // filters, the first to request the route keeps it, even after it has stopped.
+                // Decide whether to exclude 'other' from this route. If both applications are protected, the earlier
+                // claim wins, even if its application has stopped.
                 boolean waits = isProtected
                         ? closed.compareTo(other) < 0 && !shareProtection(closed, other, inOrder)
                         : behind || (foreign && !present.contains(key));
@@ -423,9 +422,11 @@ final class ClosedPaths {
     }
 
     /**
-     * Returns whether the tenants {@code one} and {@code other} run the same application with the same filters, so that
-     * either may take over from the other. The filters must be the same if both tenants get requests now, or if the
-     * operator configured them.
+     * Returns whether two tenants run the same application with the same filters. If so, either tenant may take over
+     * from the other.
+     *
+     * <p>We know that the filters are the same in two cases: the operator configured them, or both tenants are serving
+     * the application right now.
      */
     private boolean shareProtection(Claimant one, Claimant other, List<Claimant> all) {
         List<Key> serving = all.stream()
@@ -438,7 +439,7 @@ final class ClosedPaths {
     }
 
     /**
-     * Stores which competitors must not take over the routes of the application {@code key}. Returns the updated
+     * Records which applications and endpoints are forbidden to take over an application's routes. Returns the updated
      * record, or empty if nothing changed.
      */
     private Optional<ClosedPath> setRivals(Key key, Rivals rivals, Instant now) {
@@ -461,16 +462,16 @@ final class ClosedPaths {
     }
 
     /**
-     * Maps the name of an application to the applications whose routes it must not take over. For example, if {@code
-     * blog} competes for the password-protected route of {@code admin}, the result maps {@code blog} to {@code admin}.
+     * Returns the route takeovers that are forbidden. For example, the mapping {@code blog -> [admin]} means that the
+     * application {@code blog} must not take over the protected routes of the application {@code admin}.
      */
     Map<String, Set<Key>> obstacles() {
         Map<String, Set<Key>> obstacles = new HashMap<>();
         for (ClosedPath entry : all()) {
             for (String rival : entry.rivals().waitingApplications()) {
-                // Let the competitor take over in two cases. First, it has protective filters too and belongs to the
-                // same tenant or operator. Second, the two applications exclude each other, which happens when load
-                // balancers disagree about who came first.
+                // A competing application may take over the routes in two cases. First, it is also protected and has
+                // the same owner. Second, each application has excluded the other, because load balancers disagreed
+                // about which came first.
                 boolean passes = entries.getOrDefault(rival, List.of()).stream()
                         .filter(own -> !own.equals(entry) && !own.places().isEmpty())
                         .anyMatch(own -> own.rights().equals(entry.rights())
@@ -484,8 +485,8 @@ final class ClosedPaths {
     }
 
     /**
-     * Records the routes to block for a backend that has left the cluster, using its last known {@code definitions}.
-     * These may be out of date, so they never unblock a route or undo a {@code scrimp remove}.
+     * Records which routes to block for a backend that has left the cluster. The backend's last known {@code
+     * definitions} may be out of date, so this method never unblocks a route or undoes a {@code scrimp remove}.
      */
     void defineAway(List<Definition> definitions, Instant now) {
         definitions.stream()
@@ -494,8 +495,8 @@ final class ClosedPaths {
     }
 
     /**
-     * Records that the backend or lease {@code source} no longer announces any applications. Their routes stay stored,
-     * because they may now have to be blocked.
+     * Records that a backend or lease has withdrawn all its applications. The applications' routes remain stored so
+     * that they can be blocked.
      */
     void withdraw(String source) {
         setOffered(source, Set.of());
@@ -509,8 +510,8 @@ final class ClosedPaths {
     }
 
     /**
-     * Returns the backends and leases that currently announce the application {@code key} with the routes {@code
-     * place}. Unreadable definitions count too.
+     * Returns the backends and leases that currently announce the given application on the given routes. Announcements
+     * with unreadable definitions are included.
      */
     private Stream<String> sources(Key key, Place place) {
         return Stream.concat(sources(new Offered(key, place, true)), sources(new Offered(key, place, false)));
@@ -527,14 +528,14 @@ final class ClosedPaths {
     }
 
     /**
-     * Prepares the records that unblock an application's routes for {@code scrimp remove}, without storing them. Routes
-     * that another backend still announces in a readable definition are kept.
+     * Prepares the records that unblock an application's routes for {@code scrimp remove}. Does not store them. A route
+     * stays protected if another backend still has a valid definition for it.
      *
-     * @param name the application name given to the command. The operator may also name a tenant's application
+     * @param name the application name from the command line. The operator may name a tenant's application
      * @param rights the rights of the member that runs the command
-     * @param withdrawing tests whether the command removes the application from a given backend
-     * @param waitsForRemoval tests whether an application is down because its remaining endpoints lack its old filters.
-     *     If so, those filters are forgotten, even if no route is unblocked
+     * @param withdrawing tests whether the application is being removed from a given backend
+     * @param waitsForRemoval tests whether an application is down because all its endpoints lack the required filters.
+     *     If so, those filters stop being required, even if no route is unblocked
      */
     List<ClosedPath> removals(
             String name, Claims rights, Predicate<String> withdrawing, Predicate<String> waitsForRemoval, Instant now) {
@@ -558,8 +559,8 @@ final class ClosedPaths {
     }
 
     /**
-     * Returns whether the application named in {@code removal} currently has routes stored for blocking. For some
-     * containers, only the filters are stored.
+     * Returns whether any routes are stored for the application being removed. For some containers, only filters are
+     * stored.
      */
     boolean closesRoutes(ClosedPath removal) {
         return places(new Key(removal)).stream().anyMatch(Place::canFallThrough);
@@ -576,9 +577,9 @@ final class ClosedPaths {
     }
 
     /**
-     * Merges in records of blocked routes that come from disk, from another load balancer, or from {@link #removals}.
+     * Merges the given records into this table. They may come from disk, a peer or {@link #removals}.
      *
-     * @return the records that have changed as a result
+     * @return the records that changed
      */
     List<ClosedPath> merge(List<ClosedPath> others, Instant now) {
         List<ClosedPath> taken = new ArrayList<>();
@@ -590,14 +591,14 @@ final class ClosedPaths {
             if (newer && put(other)) {
                 taken.add(other);
                 if (!other.removed()) {
-                    // The peer's record has replaced ours, but the peer may not have seen the application's newest
-                    // container. Restore what we knew about the containers.
+                    // The peer's record has replaced ours, but may lack the newest container. Restore what we knew
+                    // about the containers.
                     setRivals(new Key(other), other.rivals().withContainersOf(before), now)
                             .ifPresent(taken::add);
                 }
             } else if (!newer && !isRemoved(new Key(other))) {
-                // Our record is newer, so keep it, but add the competing applications that the peer knows of. The
-                // author of our record may have started too late to see which application had the route first.
+                // Our record is newer, so keep it. Still add the peer's list of excluded competitors: if we started
+                // after the peer, our list may be incomplete.
                 Key key = new Key(other);
                 setRivals(key, rivals(key).and(other.rivals()), now).ifPresent(taken::add);
             }
@@ -617,7 +618,7 @@ final class ClosedPaths {
     }
 
     /**
-     * Returns the records of blocked routes to send to other load balancers. Omits those that they can work out from
+     * Returns the records of blocked routes to send to the peers. A record is left out if the peers can derive it from
      * the backends' current announcements.
      */
     List<ClosedPath> toShare() {
@@ -662,9 +663,10 @@ final class ClosedPaths {
     }
 
     /**
-     * Edits the set of routes to block when the application {@code key} is gone.
+     * Edits the routes that are blocked when an application stops.
      *
-     * @param change modifies the set in place, and returns true if the result should be stored
+     * @param key identifies the application
+     * @param change modifies the routes in place, and returns true to store the result
      */
     private void update(Key key, Predicate<Set<Place>> change, Instant now) {
         Set<Place> places = new HashSet<>(places(key));
@@ -752,8 +754,8 @@ final class ClosedPaths {
     }
 
     /**
-     * Returns the routes to block for {@code place}. An unparseable domain is replaced with every site that it may have
-     * meant.
+     * Returns the routes to block for {@code place}. If a domain cannot be parsed, the result covers every site that
+     * the user could have intended.
      *
      * @param rights identifies the tenant or operator whose sites are considered
      */
@@ -768,10 +770,10 @@ final class ClosedPaths {
     }
 
     /**
-     * Returns the hosts that an unparseable domain in {@code place} may have meant. These are {@code *} and every host
-     * on which the same tenant or operator serves one of its paths.
+     * Returns the hosts that an unparseable domain might have referred to. A host qualifies if the same owner serves
+     * any of {@code place.paths()} there. The host {@code *} is always included.
      *
-     * @param rights identifies that tenant or operator
+     * @param rights identifies the application's owner: a tenant or the operator
      */
     private List<String> sites(Claims rights, Place place) {
         Predicate<RouteClaim> getsPath = claim -> claim.kind() == Route.Kind.HTTP
@@ -789,8 +791,8 @@ final class ClosedPaths {
     }
 
     /**
-     * Returns two kinds of warning: that an application's routes are blocked, and that they would not be blocked in an
-     * outage because the storage is full.
+     * Returns warnings about applications whose routes are blocked. Also warns about routes that exceeded the storage
+     * limit, because these routes would not be blocked in an outage.
      */
     Set<Problem> problems(AssignedRoutes routes, Map<String, RegisteredApplication> applications, Moment now) {
         Set<Offered> present = allOffered();
@@ -860,10 +862,7 @@ final class ClosedPaths {
                 : application.rememberedUntil(REPORT_AFTER);
     }
 
-    /**
-     * Returns when the next warning about an application without backends is due, so that {@link #findings} can be
-     * called again then.
-     */
+    /** Returns when the next delayed warning about blocked routes is due. Call {@link #findings} again at that time. */
     Optional<Uptime> nextReport(Collection<RegisteredApplication> leftovers, Moment now) {
         return leftovers.stream()
                 .filter(application -> entries.containsKey(application.name()))

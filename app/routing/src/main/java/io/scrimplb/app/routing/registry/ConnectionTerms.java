@@ -29,8 +29,8 @@ record ConnectionTerms(EndpointTlsSpec tls, ProxyProtocol proxyProtocol, Optiona
     /**
      * Parses the options of an announced application.
      *
-     * @throws PemException if the CA certificates cannot be parsed. The endpoint must not be used in that case, because
-     *     its certificate could not be verified against them
+     * @throws PemException if the CA certificates cannot be parsed. The endpoint then cannot be verified, and must not
+     *     be used
      */
     static ConnectionTerms of(ApplicationOptions options) throws PemException {
         if (options.equals(ApplicationOptions.NONE)) {

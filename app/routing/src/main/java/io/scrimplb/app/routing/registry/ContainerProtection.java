@@ -11,34 +11,34 @@ import java.util.stream.Stream;
 /**
  * Remembers the filters and creation time of an application's newest container. Immutable.
  *
- * <p>Suppose a user recreates a container to add a password, while the old container still runs on another machine. The
- * old one must not take over if the new one fails. Any older container with different filters is therefore excluded.
+ * <p>Older containers are excluded if their filters differ. For example, after a user adds a password, an old container
+ * without the password must not take over.
  *
- * <p>Machine clocks may differ, so creation times are first compared on the load balancer's clock:
+ * <p>Clocks can differ between machines, so a container's age is judged as follows:
  *
  * <ul>
- * <li>A clearly older container is excluded.
- * <li>A clearly newer container is accepted if it was announced right after its creation.
- * <li>Otherwise, the times reported by the machines themselves are compared.
+ * <li>If the load balancer's clock shows it to be clearly older, it is older.
+ * <li>If that clock shows it to be clearly newer and it was announced promptly, it is newer.
+ * <li>Otherwise, the machines' own clocks decide.
  * </ul>
  *
- * @param createdMillis the newest container's creation time on its machine's clock, in milliseconds since the epoch
- * @param observedMillis the creation time on a load balancer's clock, or 0 if unknown
- * @param filters one {@link Offer.Container#filtersHash} for each way in which containers have written these filters
- * @param decidedAt the value of {@link io.scrimplb.app.routing.rollout.RolloutState#decidedAt} when this record was
- *     made. An operator can admit an older container by promoting its version after that time
+ * @param createdMillis the creation time by the machine's clock, in epoch milliseconds
+ * @param observedMillis the creation time by a load balancer's clock, or 0 if unknown
+ * @param filters the hashes of the filter settings. Equivalent settings can have different hashes
+ * @param decidedAt the time of the last rollout decision before this record was made. A later promotion can admit an
+ *     older container
  */
 public record ContainerProtection(
         long createdMillis, @JsonInclude(NON_DEFAULT) long observedMillis, List<String> filters, long decidedAt) {
     /**
-     * How far apart two creation times on a load balancer's clock must be before one container counts as clearly older.
-     * These times are imprecise, because they include the time that the announcement spent in transit.
+     * The margin of error for container creation times measured on a load balancer's clock. The error comes from the
+     * time that announcements spend in transit.
      */
     private static final long MAX_DELAY_MILLIS = 10_000;
 
     /**
-     * Maximum number of hashes kept in {@code filters}. There can be several, because containers may write equivalent
-     * filters in different ways. A variant beyond this limit is treated as a different set of filters.
+     * Equivalent filter settings can be written differently, which gives them different hashes. This limits how many
+     * such hashes are remembered.
      */
     private static final int MAX_SPELLINGS = 4;
 
@@ -62,8 +62,10 @@ public record ContainerProtection(
     }
 
     /**
-     * Returns a copy updated with the filters of the containers now in use, {@code present}. The creation time never
-     * decreases, so deleting the newest container does not make outdated ones acceptable again.
+     * Returns an updated copy based on the running containers. The recorded creation time never decreases, so deleting
+     * the newest container does not readmit older containers.
+     *
+     * @param present the state of the running containers
      */
     ContainerProtection followedBy(ContainerProtection present) {
         boolean sameFilters = !Collections.disjoint(filters, present.filters);
@@ -78,8 +80,8 @@ public record ContainerProtection(
     }
 
     /**
-     * Returns the more recent of two records. The one made after the operator's later rollout decision wins, and
-     * container creation time only breaks ties. Otherwise, merging would undo a rollback to an older container.
+     * Returns the record with the more recent rollout decision. Ties go to the newer container. Decisions take priority
+     * so that a merge cannot undo an operator's rollback to an older container.
      */
     static ContainerProtection later(ContainerProtection one, ContainerProtection other) {
         Comparator<ContainerProtection> order = Comparator.comparingLong(ContainerProtection::decidedAt)
@@ -93,8 +95,8 @@ public record ContainerProtection(
     }
 
     /**
-     * Returns whether the container's creation time is known on a load balancer's clock. If not, ages must be compared
-     * using the clocks of the containers' machines, which may disagree.
+     * Returns whether the container's creation time is known on a load balancer's clock. If not, only the clock of the
+     * container's machine is available, and that clock may be wrong.
      */
     boolean hasObservedTime() {
         return observedMillis != 0;

@@ -26,15 +26,14 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Determines the address of an announced application, and rejects addresses to which a backend must not direct traffic
- * (CWE-918, server-side request forgery). Immutable.
+ * Validates the addresses that backends announce, to prevent server-side request forgery (CWE-918). Immutable.
  *
- * <p>The checks trust the address that the backend connects from, never what it says about itself. Host names are
- * rejected because the control thread must not block on DNS.
+ * <p>The checks rely on the source address of the backend's connection, because anything the backend reports could be
+ * false. Host names are rejected because the control thread must not block on DNS.
  *
  * @param local the addresses of this host
- * @param ownPorts the internal ports through which this load balancer serves local files and Unix sockets. Containers
- *     and backends with join tokens may not use them as endpoints
+ * @param ownPorts this load balancer's internal ports for serving files and Unix sockets. They are off limits to
+ *     containers and to backends that use a join token
  */
 record EndpointAddressRules(
         Set<InetAddress> local,
@@ -118,9 +117,8 @@ record EndpointAddressRules(
     }
 
     /**
-     * Determines the address of an announced application, and checks that the member may direct traffic there. An
-     * endpoint such as a container can have its own address. Otherwise the backend's address is used, under the same
-     * rules.
+     * Determines an announced application's address, and checks that the backend is allowed to use that address. Most
+     * applications share their backend's IP address, but a container can have its own.
      */
     Verdict check(
             @Nullable InetAddress memberAddress,
@@ -134,8 +132,8 @@ record EndpointAddressRules(
         }
         InetAddress seen = facts.address().orElse(null);
         InetAddress host = IpLiteral.parse(endpoint.host()).orElse(null);
-        // Accept a tunnel address if the member uses a tunnel. The member cannot have forged it, because this load
-        // balancer assigns the addresses in such an announcement itself.
+        // If the member uses a tunnel, its tunnel address can be trusted. The address was filled in by this load
+        // balancer, not by the member.
         if (host != null
                 && TunnelAddress.is(host)
                 && (announcement.tunnel() != TunnelMode.OFF
@@ -190,8 +188,8 @@ record EndpointAddressRules(
                             : RegistryProblem.ADDRESS_OF_THIS_HOST.of(shown));
         }
         boolean named = !limited || facts.claims().allowsAddress(host);
-        // Let an operator's backend on this host announce private addresses, such as those of containers. It can
-        // already reach the same networks as this process.
+        // A local backend with operator rights may announce any private address, such as a container's. This gives it
+        // no new access, because it shares this host's networks.
         boolean sameNetworks = onThisHost
                 && facts.claims().isOperator()
                 && application.host() != null
@@ -201,8 +199,8 @@ record EndpointAddressRules(
             return Verdict.refused(RegistryProblem.ADDRESS_NOT_PROVEN.of(
                     shown, seen == null ? "an address that is not known yet" : seen.getHostAddress()));
         }
-        // Reject another load balancer's address, even if the member's connection comes from there. That load balancer
-        // may merely be forwarding the connection for a member that runs elsewhere.
+        // Do not trust a source address that belongs to another load balancer. The member could be anywhere, with that
+        // load balancer forwarding its connection.
         if (!named && otherLoadBalancers.contains(host)) {
             return Verdict.refused(RegistryProblem.ADDRESS_OF_OTHER_BALANCER.of(shown));
         }
@@ -237,18 +235,18 @@ record EndpointAddressRules(
     }
 
     /**
-     * Chooses the address at which to reach a backend that has a join token.
+     * Chooses the address of a backend that uses a join token. The reported address is preferred if the token allows
+     * it, because the source address may belong to a NAT gateway.
      *
-     * @param own the address that the backend reports. It is preferred if the token allows it, because {@code seen} may
-     *     be a NAT gateway
-     * @param seen the address that the backend's connection comes from
+     * @param own the address that the backend reports
+     * @param seen the source address of the backend's connection
      */
     private static @Nullable InetAddress ofLimitedMember(
             @Nullable InetAddress own, @Nullable InetAddress seen, MemberFacts facts) {
         return seen == null || (own != null && facts.claims().allowsAddress(own)) ? own : seen;
     }
 
-    /** Returns why an address is forbidden for all applications, or empty if it is not. */
+    /** Returns an error for addresses that no application may use, such as link-local or multicast addresses. */
     static Optional<Problem> reserved(InetAddress host) {
         String shown = host.getHostAddress();
         if (host.isLinkLocalAddress()) {

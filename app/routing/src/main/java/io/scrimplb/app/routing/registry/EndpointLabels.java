@@ -11,10 +11,10 @@ public final class EndpointLabels {
     private EndpointLabels() {}
 
     /**
-     * Returns a display name such as {@code web1:3000}, {@code web1 blog-1} for a container, or {@code 10.0.0.7:80} for
-     * a static address.
+     * Returns an endpoint's display name. Examples are {@code web1:3000} (a port), {@code web1 blog-1} (a container)
+     * and {@code 10.0.0.7:80} (a static address).
      *
-     * @param machine the machine's name, or empty if no member offers the endpoint
+     * @param machine the machine's name, or empty if the endpoint does not belong to a member
      * @param name the name of the container, directory or socket; empty for a plain port
      */
     public static String of(String machine, InetSocketAddress address, String name) {

@@ -18,14 +18,14 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * Combines all endpoints and versions that a member announces for an application into one offer, and rejects loops in a
- * tree of load balancers.
+ * Combines one member's endpoints for an application into an {@code Offer}.
  *
- * <p>Loop detection works as in BGP (RFC 4271, 9.1.2). An announcement lists the load balancers that it has passed
- * through, and a load balancer that finds itself in the list rejects it.
+ * <p>This class also detects loops among load balancers, in the same way as BGP (RFC 4271, 9.1.2). Each announcement
+ * lists the load balancers that have forwarded it. A load balancer that finds its own name in the list rejects the
+ * announcement.
  *
- * <p>A load balancer that receives several lists forwards only the longest. That is enough, because a list that goes
- * around a loop keeps growing.
+ * <p>If an application is announced with several such lists, only the longest is forwarded. That is enough, because a
+ * loop makes its list grow.
  */
 final class EndpointOffers {
 
@@ -99,10 +99,10 @@ final class EndpointOffers {
     /**
      * Pairs each accepted endpoint address with its settings.
      *
-     * <p>An {@linkplain Rivals excluded endpoint} is recognized by a hash that includes its routes. Each endpoint
-     * therefore keeps the hash of its own routes, which stays the same as other endpoints come and go.
+     * <p>The settings contain a hash that identifies the endpoint's definition (see {@link Rivals}). The hash covers
+     * only the endpoint's own routes, so adding or removing other endpoints does not change it.
      *
-     * @param joined the routes of all endpoints together
+     * @param joined the combined routes of all endpoints
      */
     private static List<Offer.Entry> asEntries(Map<InetSocketAddress, Offer> accepted, RouteSet joined) {
         List<Offer.Entry> all = new ArrayList<>();

@@ -11,15 +11,16 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The status of an endpoint. The registry does not know {@code inFlight} and {@code facts}, which are filled in later.
+ * The status of an endpoint. The registry creates this record. The proxy's live values, {@code inFlight} and {@code
+ * facts}, are added later.
  *
- * @param member the handle of the member that offers the endpoint, or {@code static}
- * @param version the application version that it runs; null if none was announced
+ * @param member the handle of the member that announced the endpoint, or {@code static}
+ * @param version the application version; null if none was announced
  * @param inFlight the number of active requests and connections
- * @param facts its adverse states, such as unhealthy or draining, and when each began
- * @param name its name, such as a container name; empty for a plain port
- * @param origin a human-readable description of where it runs
- * @param socketAddress {@code address} as a socket address; null if there is nothing to connect to
+ * @param facts conditions such as "unhealthy" or "draining", each with its start time
+ * @param name the endpoint's name, such as a container name; empty for a plain port
+ * @param origin where the endpoint runs, for display
+ * @param socketAddress the parsed form of {@code address}; null if there is nothing to connect to
  */
 public record EndpointStatus(
         String member,
@@ -59,7 +60,7 @@ public record EndpointStatus(
         this(member, address, weight, version, suspected, inFlight, facts, name, Origin.NONE, null);
     }
 
-    /** The placeholder address of an application that needs no endpoint because a filter responds to all requests. */
+    /** Shown instead of an address if a {@code respond} filter answers all of the application's requests. */
     public static final String RESPONDS = "respond";
 
     public EndpointStatus(
@@ -110,12 +111,18 @@ public record EndpointStatus(
         return machine.isEmpty() && shown.isEmpty() ? address : (machine + " " + shown).strip();
     }
 
-    /** Returns whether the endpoint is reached through a tunnel, in which case its address means nothing to people. */
+    /**
+     * Returns whether the endpoint is reached through a tunnel. Such an endpoint has a synthetic address, which should
+     * not be displayed.
+     */
     public boolean isInTunnel() {
         return socketAddress != null && TunnelAddress.is(socketAddress.getAddress());
     }
 
-    /** Returns a copy that is displayed as {@code target}, the file directory or Unix socket behind this endpoint. */
+    /**
+     * Returns a copy that is displayed as {@code target}. The target is the directory or Unix socket behind this
+     * endpoint.
+     */
     public EndpointStatus serving(String target) {
         return new EndpointStatus(
                 member,
@@ -131,7 +138,7 @@ public record EndpointStatus(
     }
 
     /**
-     * Returns a copy that is marked as unhealthy from {@code since}. Use this when the endpoint's port is known to be
+     * Returns a copy that is marked as unhealthy since the given time. Use this when the endpoint's port is known to be
      * closed but the proxy has not noticed yet.
      */
     public EndpointStatus silentSince(Instant since) {

@@ -11,15 +11,14 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An upstream of this load balancer, with the details needed to announce it to parent load balancers.
+ * Describes an upstream for announcement to parent load balancers.
  *
- * @param port the listen port on this load balancer
- * @param askedPort the requested listen port, or null to use each load balancer's default
- * @param routes the upstream's path prefixes on {@code port}, keyed by host; empty for TCP and UDP
- * @param onOtherPorts whether some members request a different port
- * @param tenant the token rights of a tenant that serves the upstream, or null if only the operator's machines serve it
- * @param versions the upstream's versions, with the serving versions first. Versions that were rolled back on this load
- *     balancer are omitted
+ * @param port the actual listen port on this load balancer
+ * @param askedPort the requested listen port, or null for the default
+ * @param routes maps each host to its path prefixes; empty for TCP and UDP
+ * @param onOtherPorts whether some members have requested a different port
+ * @param tenant the owning tenant's permissions, or null if no tenant is involved
+ * @param versions the active versions, followed by the standby versions. Rolled-back versions are omitted
  */
 public record ExportedUpstream(
         UpstreamSpec upstream,
@@ -48,9 +47,11 @@ public record ExportedUpstream(
             List<Endpoint> endpoints) {}
 
     /**
-     * @param member the member's name in the spec
-     * @param weight the endpoint's weight; for a child load balancer, the total weight of its endpoints
-     * @param branch describes the subtree of a child load balancer; null for other endpoints
+     * An endpoint, which may itself be a child load balancer.
+     *
+     * @param member the unique name of the endpoint's cluster member
+     * @param weight the weight. A child has the combined weight of its endpoints
+     * @param branch the child's subtree, or null for an ordinary endpoint
      */
     public record Endpoint(
             String member,

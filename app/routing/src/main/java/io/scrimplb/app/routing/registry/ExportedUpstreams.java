@@ -23,16 +23,16 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Works out what this load balancer announces to its parents in a tree. It starts from the proxy's spec, so that routes
- * that were rejected or lost to another application are not announced.
+ * Determines what this load balancer announces to its parent load balancers. The routes are taken from the proxy's
+ * spec, so only routes that are actually served are announced.
  */
 record ExportedUpstreams(AssignedRoutes routes, ApplicationDefaults defaults, OperatorDecisions decisions) {
 
     /**
-     * Returns the upstreams to announce to parent load balancers, namely those with endpoints and routes.
+     * Returns the upstreams to announce to parent load balancers. Upstreams without endpoints or routes are skipped.
      *
-     * <p>The list may be truncated if the parents cannot accept it all. The operator's upstreams therefore come first,
-     * followed by one from each tenant in turn, so that truncation hits the largest tenant first.
+     * <p>The operator's upstreams come first. The tenants then take turns, one upstream at a time. This order keeps the
+     * list fair if it has to be truncated.
      */
     static List<ExportedUpstream> of(
             ProxySpec spec,
@@ -119,11 +119,11 @@ record ExportedUpstreams(AssignedRoutes routes, ApplicationDefaults defaults, Op
     }
 
     /**
-     * Describes one version of an application for the parent load balancers.
+     * Describes one application version to the parent load balancers. The settings are copied from a trusted endpoint,
+     * preferably one that runs this version. Otherwise, the highest trusted version supplies them.
      *
-     * @param offers the endpoints that run this version
-     * @param trusted the endpoints whose settings may be used. The settings come from one that runs this version, or
-     *     else from the one with the highest version
+     * @param offers the endpoints that run the version
+     * @param trusted the endpoints whose settings may be used
      */
     private ExportedUpstream.Version version(String name, List<Offer> offers, List<Offer> trusted) {
         ApplicationVersion version = offers.get(0).terms().version();

@@ -22,11 +22,11 @@ record FilePriority(Map<String, Claims> files, Map<String, Claims> containers, S
     }
 
     /**
-     * Returns whether the application {@code waiting} may switch a port or host to its own protocol. Only an
-     * application defined in a file may do so, and only at the expense of containers run by the same tenant or
-     * operator.
+     * Returns whether an application may change the protocol of a port or host that is in use. Only an application
+     * defined in a file may do so. It can displace only containers that have the same owner.
      *
-     * @param served the applications that need the current protocol. Those of a lower rank are ignored
+     * @param waiting the application that needs the new protocol
+     * @param served the applications that need the current protocol. Lower-ranked applications are ignored
      */
     boolean displaces(Claimant waiting, Collection<Claimant> served) {
         return isFile(waiting)

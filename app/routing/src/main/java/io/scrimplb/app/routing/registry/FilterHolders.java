@@ -8,39 +8,38 @@ import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
- * Decides which filters an application uses when its backends announce different ones. Filters run before an endpoint
- * is chosen, so only one set can be active. Backends that announced another set get no requests.
+ * Decides which filters an application uses when its backends disagree. Filters run before an endpoint is chosen, so
+ * all endpoints must share them. Backends with different filters get no requests.
  *
- * <p>The backends that announced the active filters are the <em>holders</em>. Any holder can change the filters. The
- * others then get no requests until they make the same change.
+ * <p>A <em>holder</em> is a backend that announced the active filters. If one holder changes its filters, the new
+ * filters become active.
  *
- * <p>A new backend with different filters is a <em>stranger</em>. It gets no requests as long as any holder is
- * available.
+ * <p>A <em>stranger</em> is a new backend with different filters. It cannot take over while a holder is available.
  *
- * @param offers the first endpoint of each holder; they all have the same filters
+ * @param offers the first endpoint of each holder
  */
 record FilterHolders(List<Offer> offers) {
     static final FilterHolders NONE = new FilterHolders(List.of());
 
     /**
-     * Returns whether {@code offer} may receive requests, which requires the same filters as {@code decisive}. If it
-     * has several endpoints, one match is enough.
+     * Returns whether a backend's filters are compatible with the application's filters. One matching endpoint is
+     * enough.
      *
-     * @param decisive the endpoint whose filters the application uses
+     * @param decisive the endpoint that defines the application's filters
      */
     static boolean admits(Offer decisive, Offer offer) {
         if (!offer.entries().isEmpty()) {
             return offer.byEndpoint().stream().anyMatch(entry -> admits(decisive, entry));
         }
         if (offer.isChild()) {
-            // A child load balancer runs its own filters, so they need not match ours. It must have all our rewrite
-            // filters, though. Otherwise we could rewrite a request to a path that the child never announced.
+            // A child load balancer runs its own filters, so only the rewrite filters matter here. If the child lacked
+            // one of ours, we could send it a path that it does not expect.
             return decisive.filters().stream()
                     .filter(filter -> filter.unconditional() instanceof RewriteSpec)
                     .allMatch(offer.filters()::contains);
         }
-        // Accept a backend whose filters are unreadable. Its endpoints have already been dropped, so this only reserves
-        // its routes, which keeps their requests from reaching other applications.
+        // Also accept a backend whose filters are unreadable. It gets no requests, but its routes must stay reserved so
+        // that they do not fall to another application.
         return offer.terms().settings().isEmpty() || offer.hasFiltersOf(decisive);
     }
 
@@ -65,20 +64,20 @@ record FilterHolders(List<Offer> offers) {
     }
 
     /**
-     * Returns whether {@code offer} comes from a new backend whose filters differ from the application's current ones.
-     * Only backends that had the current filters may change them.
+     * Returns whether {@code offer} comes from a new backend with different filters than the application. A new backend
+     * has no right to change the filters.
      */
     boolean isStranger(Offer offer) {
         return !offers.isEmpty() && !offer.isChild() && !admits(offers.get(0), offer) && !isOfHolder(offer);
     }
 
     /**
-     * Recomputes which backends have the application's current filters, and are thus allowed to change them.
+     * Recomputes which backends control the application's filters: the backends that use the current filters.
      *
-     * <p>A backend keeps this right during a temporary outage. A new backend with different filters can fill in, but
-     * only until the original one returns.
+     * <p>They stay in control during a temporary outage. A backend with different filters may stand in for them, but
+     * only until they return.
      *
-     * @param candidates as for {@link #choose}
+     * @param candidates one element per endpoint, grouped by backend
      * @param mayReturn tests whether an unavailable backend may come back
      */
     FilterHolders next(List<Offer> candidates, Predicate<String> mayReturn) {
@@ -109,8 +108,8 @@ record FilterHolders(List<Offer> offers) {
     }
 
     /**
-     * Returns whether {@code offer} comes from a backend that announced the application's current filters. A backend
-     * gets a new handle when it restarts, so it is also recognized by its endpoint addresses.
+     * Returns whether {@code offer} comes from a backend that announced the application's current filters. Backends are
+     * matched by ID or by endpoint address, because a restart changes the ID.
      */
     private boolean isOfHolder(Offer offer) {
         return offers.stream()

@@ -53,7 +53,10 @@ public record LeaseStatus(
         problems = List.copyOf(problems);
     }
 
-    /** Returns the application's routes on the hosts of this lease, such as {@code :443 shop.example.com/cart}. */
+    /**
+     * Returns the application's routes, limited to the host names that this lease requested. An example route is {@code
+     * :443 shop.example.com/cart}.
+     */
     public List<Route> routes() {
         return allRoutes.stream().filter(route -> hosts.contains(route.host())).toList();
     }

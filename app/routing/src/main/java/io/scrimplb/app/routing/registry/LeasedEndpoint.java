@@ -11,24 +11,24 @@ import java.nio.charset.StandardCharsets;
 import java.util.TreeSet;
 
 /**
- * An endpoint that was announced through the admin API, without a backend process. It has the rights of the announcing
- * token, just as a member has the rights of its join token.
+ * An endpoint that was registered through the admin API rather than by a backend. Its permissions come from the API
+ * token used to register it.
  *
  * @param id the cluster-wide ID; see {@link #id}
- * @param address the server's address as seen from this load balancer
- * @param facts the token's rights and the announcement's source address
+ * @param address the endpoint's address as seen from this load balancer
+ * @param facts the API client's permissions and address
  */
 public record LeasedEndpoint(String id, InetAddress address, Application application, MemberFacts facts) {
     /** Distinguishes lease IDs from member handles, which never contain this character. */
     private static final char MARK = '@';
     /**
-     * In a tenant's lease ID, separates the address from the hash of the token's rights. This character cannot occur in
-     * a name or an address.
+     * The separator before the hash in a tenant's lease ID, as in {@code blog@10.0.0.7:8081~HASH}. This character
+     * cannot occur in a name or an address.
      */
     private static final char TOKEN = '~';
     /**
-     * How many hex digits of the hash of a token's rights go into a lease ID. With 96 bits, a tenant cannot feasibly
-     * choose domains whose hash collides with another tenant's.
+     * A tenant's lease IDs end with a hash of the tenant's permissions. This is the hash length in hex digits. At 96
+     * bits, matching another tenant's hash is infeasible.
      */
     private static final int OWNER_DIGITS = 24;
 
@@ -46,8 +46,8 @@ public record LeasedEndpoint(String id, InetAddress address, Application applica
     }
 
     /**
-     * Returns whether a caller may see and end this lease. The caller needs unlimited rights, or a token for the same
-     * domains and ports as the token that created the lease.
+     * Returns whether a caller may view or cancel this lease. Callers with unlimited rights always may. Other callers
+     * must have the same permitted domains and ports as the lease's creator.
      */
     public boolean belongsTo(Claims caller) {
         return caller.unlimited()

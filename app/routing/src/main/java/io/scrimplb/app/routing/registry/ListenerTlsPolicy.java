@@ -7,10 +7,10 @@ import java.util.Set;
  * Determines which listeners use TLS.
  *
  * @param on whether the operator has configured certificates or a way to obtain them
- * @param plainPorts listen ports that never use TLS
- * @param redirectPort the port that redirects to HTTPS if {@code on} is true, or empty
- * @param httpsPort the target of the redirect. It also serves applications that requested the redirect port, and is the
- *     default port for TLS passthrough
+ * @param plainPorts ports that never use TLS
+ * @param redirectPort the port that redirects to HTTPS, if any. Ignored unless {@code on} is true
+ * @param httpsPort the main HTTPS port, and the default for TLS passthrough. Applications configured for {@code
+ *     redirectPort} are served here instead
  * @param http2 whether clients may use HTTP/2
  * @param http3 whether clients may use HTTP/3
  */
@@ -28,8 +28,8 @@ public record ListenerTlsPolicy(
     }
 
     /**
-     * Returns whether a port redirects to HTTPS. Applications served on the port itself are exempt from the redirect.
-     * Always false if the HTTPS port is unencrypted.
+     * Returns whether {@code port} redirects clients to HTTPS. Individual applications may still be served there
+     * without a redirect. Always false if TLS is disabled on the HTTPS port.
      */
     boolean redirects(int port) {
         return on
@@ -39,7 +39,7 @@ public record ListenerTlsPolicy(
                 && !plainPorts.contains(httpsPort);
     }
 
-    /** Returns whether an application that requests this port is served on the HTTPS port instead. */
+    /** Returns whether applications configured for {@code port} are moved to the HTTPS port. */
     boolean movesToHttps(int port) {
         return redirects(port) && !plainPorts.contains(port);
     }

@@ -20,15 +20,15 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * Builds, on a backend, the same upstream spec that a load balancer would build for one of its applications. This lets
- * the backend run the same health checks locally.
+ * Builds upstream specs for a backend's own applications, so that the backend can run the same health checks as a load
+ * balancer.
  */
 public final class LocalUpstream {
     private static final int HTTPS_PORT = 443;
 
     private LocalUpstream() {}
 
-    /** Returns why load balancers refuse an address, or empty if it is not reserved. */
+    /** Returns a problem if the address is reserved, which makes load balancers refuse it as an endpoint. */
     public static Optional<Problem> addressRefusal(InetAddress host) {
         return TunnelAddress.is(host)
                 ? Optional.of(RegistryProblem.ADDRESS_OF_OTHER_TUNNEL.of(host.getHostAddress()))
@@ -36,8 +36,8 @@ public final class LocalUpstream {
     }
 
     /**
-     * Builds an upstream with a single endpoint and the application's own settings, named after the application's
-     * identity. The load balancers' default settings are not applied, because a backend does not know them.
+     * Builds an upstream whose only endpoint is {@code address}. Its name and settings come from the application.
+     * Defaults configured on the load balancers are not applied, because a backend does not know them.
      *
      * @return the upstream, or empty if the application's CA certificates cannot be parsed
      */
@@ -50,8 +50,8 @@ public final class LocalUpstream {
         Optional<String> domain = application.domains().stream()
                 .filter(host -> !host.startsWith("*"))
                 .findFirst();
-        // Guess the public port and scheme, which only the load balancers know. A wrong guess is harmless: it may make
-        // the local health check fail, but that check is ignored until it has passed once.
+        // Only the load balancers know the public port and scheme, so guess them. A wrong guess is harmless, because a
+        // local health check that has never passed is ignored.
         int port = Objects.requireNonNullElse(application.listenPort(), HTTPS_PORT);
         SiteSpec site = new SiteSpec(ApplicationPlanner.checkedHost(application.domains()), port, port == HTTPS_PORT);
         try {

@@ -10,11 +10,11 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Keeps tenants from serving the hosts and paths of authentication services, which would let them impersonate any user.
- * This applies even while nothing serves those hosts and paths.
+ * Keeps tenants off the routes of authentication services, even while a service is down. A tenant on such a route could
+ * impersonate any user.
  *
- * <p>The operator can exempt a tenant's application by giving it an unqualified name, such as {@code auth} instead of
- * {@code auth@example.com}.
+ * <p>The restriction applies only to qualified application names, such as {@code auth@example.com}. The operator can
+ * lift it by granting the plain name {@code auth}.
  */
 final class LoginPlaces {
 
@@ -46,10 +46,11 @@ final class LoginPlaces {
     }
 
     /**
-     * Returns whether a tenant's paths in {@code claim} would capture requests meant for an authentication service. For
-     * example, a tenant must not take {@code /oauth2/callback} if oauth2-proxy serves {@code /oauth2}.
+     * Returns whether a tenant is claiming a path that belongs to an authentication service. For example, if the
+     * service is at {@code /oauth2}, tenants may not claim {@code /oauth2/callback}.
      *
-     * @param other another application's paths, which matter only if it is an authentication service
+     * @param claim the claim to check
+     * @param other the competing claim, which is protected only if it comes from an authentication service
      */
     boolean intrudes(RouteClaim claim, RouteClaim other) {
         return !logins.isEmpty()

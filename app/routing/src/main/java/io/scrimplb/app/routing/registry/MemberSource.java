@@ -18,10 +18,10 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A member of the cluster, or a backend that has recently left the cluster.
+ * A current cluster member, or a backend that has recently left.
  *
- * @param member the member. If it was restored from disk, it is treated as a backend until it appears in a cluster view
- * @param absence details of the member's absence, or null while it is in the cluster
+ * @param member the member's identity. A member restored from disk has the backend role until it rejoins
+ * @param absence null unless the member has left the cluster
  */
 record MemberSource(
         String handle,
@@ -32,19 +32,21 @@ record MemberSource(
         boolean suspected,
         @Nullable Absence absence)
         implements Source.Announcer {
-    /** A backend that is away for longer than this is reported as a problem. A restart takes less time. */
+    /**
+     * How long a backend may be absent before it is reported as missing. The delay is long enough for a normal restart.
+     */
     static final Duration MISSING_AFTER = Duration.ofSeconds(5);
 
     private static final int ID_CHARACTERS = 8;
 
     /**
-     * The state of an absent backend. The backend may have left the cluster view, or it may be known only from disk or
-     * from another load balancer. Its applications probably still run, so they are served for a while longer.
+     * Describes a backend's absence from the cluster. The backend's applications are probably still running, so they
+     * are served for a while longer.
      *
      * @param until when to stop serving the applications
-     * @param leftAt when this process saw the backend leave; null if it did not
-     * @param lastSeen when another process last saw the backend; null if unknown, or if {@code leftAt} is set
-     * @param missing whether the backend left unannounced and has been away for at least {@link #MISSING_AFTER}
+     * @param leftAt when the backend left; null if this process did not see it leave
+     * @param lastSeen when another process last saw the backend, if known; used only if {@code leftAt} is null
+     * @param missing whether the absence was unannounced and has lasted long enough to be reported
      */
     record Absence(
             Uptime since,
@@ -89,8 +91,8 @@ record MemberSource(
     }
 
     /**
-     * Returns when this absent backend next changes state. A backend that left without notice is first reported as
-     * missing, and later forgotten. One that announced its shutdown is only forgotten.
+     * Returns the next deadline for an absent backend. At the first deadline, the backend is reported as missing. At
+     * the second, it is forgotten. The first deadline is skipped after a clean shutdown.
      */
     Uptime deadline() {
         return away().missing() || saidGoodbye()
@@ -116,8 +118,8 @@ record MemberSource(
     }
 
     /**
-     * Returns whether this member's applications are known. They are once its announcement has arrived, and always if
-     * the member is this process.
+     * Returns whether this member's applications are known. A remote member's applications become known when its
+     * announcement arrives.
      */
     boolean isSettled() {
         return self || announcement != null;
@@ -152,8 +154,8 @@ record MemberSource(
     }
 
     /**
-     * Returns whether this backend's application ports suggest that it is {@code other} after a restart. True if the
-     * two have a port in common, or if this backend has no applications.
+     * Returns whether this backend could be a restarted instance of {@code other}. True if the two backends share an
+     * application port, or if this backend has no applications.
      */
     boolean mayReplace(MemberSource other) {
         Set<Integer> ports = applicationPorts();
@@ -182,8 +184,8 @@ record MemberSource(
     }
 
     /**
-     * Returns what has to be saved about this member for the next run. It is empty if the member has no applications or
-     * is this process itself.
+     * Returns the member's state for saving to disk. Returns empty for the local member and for members without
+     * applications.
      */
     Optional<SavedBackend> saved(Moment now) {
         Instant lastSeen =
@@ -210,7 +212,7 @@ record MemberSource(
         return clean(member.name(), 64) + "-" + id.substring(0, Math.min(ID_CHARACTERS, id.length()));
     }
 
-    /** Returns a handle with the full ID, for use when two short handles collide. */
+    /** Returns the member's name followed by its full ID. Used when an abbreviated ID would be ambiguous. */
     static String longHandle(Member member) {
         return clean(member.name(), 64) + "-" + clean(member.id(), 64);
     }
@@ -225,8 +227,8 @@ record MemberSource(
                 member.id(),
                 handle,
                 name(),
-                // Show a load balancer that has left the cluster as a backend. It is still listed only because of the
-                // applications that it hosts.
+                // Show every absent member as a backend. An absent load balancer matters only for the applications that
+                // it hosts.
                 absence == null ? member.role() : Role.BACKEND,
                 member.address(),
                 condition(),

@@ -38,8 +38,8 @@ public record MemberStatus(
         /** A member that does not answer. */
         SUSPECTED("suspected"),
         /**
-         * A backend that has left the cluster. Its endpoints are still used for applications that no other member
-         * offers.
+         * A backend that has left the cluster. An application keeps using this backend's endpoints if it has no other
+         * backend.
          */
         AWAY("away");
 
@@ -55,8 +55,8 @@ public record MemberStatus(
     }
 
     /**
-     * Returns the backend that runs on this load balancer's machine, so that the two can be shown as one entry. Returns
-     * empty if the machine runs any additional member, or if the backend is absent or not working normally.
+     * Returns the backend that shares a machine with this load balancer, so that the two can be displayed together. The
+     * backend must be working normally, and the machine must have no third member.
      */
     public Optional<MemberStatus> backendBeside(List<MemberStatus> members) {
         if (role != Role.LOAD_BALANCER) {

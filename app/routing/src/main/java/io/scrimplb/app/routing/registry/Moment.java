@@ -4,11 +4,11 @@ import java.time.Duration;
 import java.time.Instant;
 
 /**
- * A simultaneous reading of the monotonic clock and the wall clock. Deadlines use the monotonic clock. The wall clock
- * is only for timestamps exchanged with users or other processes.
+ * The current time on both the monotonic clock and the wall clock. Deadlines use the monotonic clock. The wall clock is
+ * only for timestamps that leave or enter this process.
  *
- * @param startedAt the wall-clock time of {@link Uptime#START}. It changes only when the system clock is set, so
- *     timestamps derived from it do not jitter
+ * @param startedAt the wall-clock time at which the uptime was zero. To keep converted timestamps stable, it changes
+ *     only when the system clock is set
  */
 record Moment(Uptime uptime, Instant wall, Instant startedAt) {
     boolean hasReached(Uptime deadline) {

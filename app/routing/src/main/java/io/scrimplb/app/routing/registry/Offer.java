@@ -27,17 +27,17 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The endpoints, routes and settings that one backend, lease or configuration provides for an application. Anything
- * that it is not allowed to use, such as another tenant's domain, has already been removed.
+ * One source's definition of an application, after validation. The source is a backend, a lease or the configuration.
+ * Forbidden parts, such as another tenant's domain, have been removed.
  *
- * @param source the handle of the backend or lease, or {@link #STATIC}
- * @param usable false if the definition cannot work at all, such as TLS passthrough without domains
- * @param endpoints the addresses of the application
- * @param routes the requested routes that are permitted
- * @param rights the rights granted by the backend's join token; unlimited without a token
+ * @param source the unique name of the backend or lease, or {@link #STATIC} for the configuration
+ * @param usable false if the definition cannot work, such as TLS passthrough without domains
+ * @param endpoints the application's addresses
+ * @param routes the permitted routes
+ * @param rights the permissions from the backend's join token; unlimited if there is no token
  * @param terms the weight and other settings
- * @param refusals why parts of the definition were rejected. The application's name is added to these problems later
- * @param entries each endpoint with its own settings if the backend announces several; otherwise empty
+ * @param refusals the validation errors. The application name is filled in later
+ * @param entries the per-endpoint settings; used only if a backend announces several endpoints
  */
 record Offer(
         String source,
@@ -59,14 +59,13 @@ record Offer(
     record Entry(InetSocketAddress endpoint, Terms terms) {}
 
     /**
-     * The age and filters of the container that defines an endpoint. {@link ContainerProtection} uses them to recognize
-     * outdated containers. The times come from {@link io.scrimplb.membership.NamedEndpoint}.
+     * Details of an endpoint's container. {@link ContainerProtection} uses them to recognize outdated containers.
      *
-     * @param createdMillis the creation time on the backend's clock, in milliseconds since the epoch
-     * @param observedMillis the creation time on the load balancer's clock, or 0 if unknown
-     * @param wasNew whether the container was announced soon after its creation, which makes {@code observedMillis}
+     * @param createdMillis the creation time by the backend's clock, in epoch milliseconds
+     * @param observedMillis the creation time by the load balancer's clock, or 0 if unknown
+     * @param wasNew whether the container was announced soon after its creation. If so, {@code observedMillis} is
      *     reliable
-     * @param filtersHash a hash of the protective settings in the container's labels
+     * @param filtersHash a hash of the security settings in the container's labels
      */
     record Container(long createdMillis, long observedMillis, boolean wasNew, String filtersHash) {}
 
@@ -96,7 +95,7 @@ record Offer(
         return terms.branch() != null;
     }
 
-    /** Returns the offer's filters, including the operator's filters, or an empty list if they are unknown. */
+    /** Returns all filters, including any added by the operator. Returns an empty list if the settings are unknown. */
     List<FilterSpec> filters() {
         return terms.settings().map(ApplicationSettings::filters).orElse(List.of());
     }
@@ -111,19 +110,19 @@ record Offer(
                 && terms.settings().get().hasFiltersOf(other.terms.settings().get());
     }
 
-    /** Returns whether the offer needs no endpoint because a filter responds to all requests. */
+    /** Returns whether the application has no endpoints and answers requests with a {@code respond} filter instead. */
     boolean onlyResponds() {
         return endpoints.isEmpty() && filters().stream().anyMatch(RespondSpec.class::isInstance);
     }
 
-    /** Returns whether the offer can serve requests, through either an endpoint or a filter. */
+    /** Returns whether the application has an endpoint or a {@code respond} filter to answer requests. */
     boolean answers() {
         return !endpoints.isEmpty() || onlyResponds();
     }
 
     /**
-     * Returns a hash of the domains, paths, settings and token rights. It omits the address, version and backend, so
-     * that an excluded definition is still recognized on another machine.
+     * Returns a hash of the application's domains, paths, settings and token rights. The address, version and backend
+     * are not hashed, so the same definition has the same hash on every machine.
      */
     String definitionHash() {
         return terms.definitionHash() != null
@@ -161,8 +160,8 @@ record Offer(
     }
 
     /**
-     * Returns this offer's routes together with their priority in a conflict. Static backends rank highest, then the
-     * operator's machines, then tenants.
+     * Returns the requested routes and their priority. Static backends have the highest priority, followed by the
+     * operator's machines and then tenants.
      */
     RouteClaim.Request request() {
         Claimant.Rank rank =
@@ -195,8 +194,9 @@ record Offer(
     }
 
     /**
-     * Returns a copy with only the endpoints in {@code kept}. The problem {@code refusal} explains why the others were
-     * dropped.
+     * Returns a copy restricted to the given endpoints.
+     *
+     * @param refusal why the other endpoints were dropped
      */
     Offer withEntries(List<Entry> kept, Problem refusal) {
         List<Problem> all = new ArrayList<>(refusals);
@@ -212,21 +212,20 @@ record Offer(
     /**
      * The settings that control how requests are distributed and forwarded.
      *
-     * @param weight the relative share of requests, from 0 to 1000; for a child load balancer, the total weight of its
+     * @param weight the balancing weight, from 0 to 1000. A child load balancer has the combined weight of its
      *     endpoints
      * @param compatibleWith additional versions that may serve alongside this version
      * @param connection how to connect to the endpoints
-     * @param settings the effective settings, or empty if they could not be parsed, in which case the endpoints are
-     *     excluded
-     * @param written the offer's own settings as a JSON object, or null
-     * @param listenPort the requested port, or null for the default port
-     * @param branch describes the subtree if the source is a child load balancer; otherwise null
-     * @param endpointName see {@code Application.endpointName}; empty for a static backend
-     * @param content the directory or Unix socket behind the endpoint; empty if the application has its own port
-     * @param container null unless the offer comes from container labels
-     * @param definedIn see {@link io.scrimplb.membership.ApplicationOptions#definedIn}
-     * @param definitionHash the {@link Offer#definitionHash} of an entry whose routes differ from the combined offer's
-     *     routes; otherwise null
+     * @param settings the effective settings. If parsing failed, this is empty and the endpoints are not used
+     * @param written the announced settings as a JSON object, or null
+     * @param listenPort the requested port, or null for the default
+     * @param branch a child load balancer's subtree, or null
+     * @param endpointName the endpoint's name; empty for a static backend
+     * @param content the directory or Unix socket being served, if any
+     * @param container the endpoint's container, or null
+     * @param definedIn the file or container that defines the application
+     * @param definitionHash a hash of this endpoint's definition; null if the endpoint has the same routes as the whole
+     *     offer
      */
     record Terms(
             int weight,
@@ -262,7 +261,8 @@ record Offer(
         }
 
         /**
-         * Returns the keys of the application-wide settings that differ. Related settings are reported as a single key.
+         * Compares the application-wide settings and returns the names of any that differ. Related settings may share
+         * one list entry.
          */
         List<String> differences(Terms other) {
             List<String> different = new ArrayList<>();

@@ -70,8 +70,8 @@ final class OfferIntake {
      * @param mayBeGone names of static backends to remove if they are no longer in {@code configuration}
      */
     void replace(Source.Configuration configuration, Predicate<String> selected, Set<String> mayBeGone) {
-        // The update below clears the recorded errors of all static backends. If there are any errors, revalidate the
-        // unchanged backends too, or their errors would be lost.
+        // The update below clears the errors of all static backends, including unchanged backends. If any errors exist,
+        // revalidate every backend so that the errors are recorded again.
         boolean all = applications.refusals().containsKey(Offer.STATIC);
         List<StaticBackend> checked = configuration.backends().stream()
                 .filter(backend -> all || selected.test(backend.name()))
@@ -164,8 +164,8 @@ final class OfferIntake {
     }
 
     /**
-     * Makes sure that the filter-protected routes of a backend saved on disk are blocked while it is gone. Its
-     * endpoints are not restored. See {@link Registry#closePathsOf}.
+     * Blocks the protected routes of a backend that was loaded from disk. Does not restore the backend's endpoints. See
+     * {@link Registry#closePathsOf}.
      */
     void closePathsOf(SavedBackend backend) {
         Claims rights = comparable(backend.facts().claims());
@@ -179,8 +179,10 @@ final class OfferIntake {
     }
 
     /**
-     * Describes an announced application for {@link ClosedPaths}, which may block its routes when it stops. Returns
-     * empty if none of the routes to block is permitted, so that a tenant cannot block someone else's site.
+     * Describes an application to {@link ClosedPaths}, which blocks protected routes after their application stops.
+     *
+     * <p>A tenant must not be able to block someone else's site. If the tenant has no right to any of the routes to be
+     * blocked, the result is empty.
      */
     private Optional<ClosedPaths.Definition> definition(String source, Application application, Claims rights) {
         String name = validator.name(application, rights);
@@ -213,8 +215,8 @@ final class OfferIntake {
     }
 
     /**
-     * Describes a static backend for {@code ClosedPaths}, which may block its routes when it disappears. Register the
-     * backend first, because the description says whether it was accepted.
+     * Describes a static backend to {@code ClosedPaths}, which blocks protected routes after their backend disappears.
+     * Call this after registering the backend, because the description includes whether registration succeeded.
      */
     private ClosedPaths.Definition definition(Application application) {
         String name = application.name();
@@ -225,11 +227,12 @@ final class OfferIntake {
     }
 
     /**
-     * Returns the rights against which {@code application} is checked. Normally these are {@code ofSource}, the rights
-     * of the member that announced it.
+     * Returns the rights that apply to an application. Normally these are the rights of the member that announced it
+     * ({@code ofSource}).
      *
-     * <p>The operator's child load balancers may announce on behalf of a tenant, whose rights then apply. A tenant's
-     * own child load balancer may not, because it could invent tenants to gain more quota or a more specific token.
+     * <p>If a child load balancer announces a tenant's application, the tenant's rights apply instead. Only the
+     * operator's own load balancers may speak for a tenant. An untrusted child could invent tenants to gain extra quota
+     * or to win a domain.
      */
     private static Claims ownerRights(Application application, Claims ofSource) {
         Branch branch = application.branch();
@@ -243,8 +246,8 @@ final class OfferIntake {
     }
 
     /**
-     * Returns whether the blocked routes in {@code entry} belong to {@code application}. Both the name and the tenant
-     * (or operator) must match.
+     * Returns whether the blocked routes in {@code entry} belong to {@code application}, by comparing names and token
+     * rights.
      */
     boolean isAbout(ClosedPath entry, Application application, MemberFacts facts) {
         Claims rights = ownerRights(application, comparable(facts.claims()));

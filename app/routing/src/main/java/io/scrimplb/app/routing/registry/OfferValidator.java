@@ -39,9 +39,11 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Converts announced applications to offers, validating them against the operator's policy and the member's join token.
- * Announcements are untrusted input, so every name, domain and path is validated here even if it was validated earlier.
- * Malformed values therefore never reach a spec, a metric label or a log line.
+ * Validates announced applications against the operator's policy and the member's join token. The result for each
+ * application is an {@code Offer}.
+ *
+ * <p>Announcements are untrusted, so every name, domain and path is checked here, regardless of earlier checks. This
+ * keeps malformed values out of the proxy's configuration, metric labels and logs.
  */
 final class OfferValidator {
     /** The path prefix that CAs use to validate domains (RFC 8555, 8.3). */
@@ -72,7 +74,10 @@ final class OfferValidator {
 
     private final ClaimPolicy policy;
     private final TokenDomains tokens;
-    /** Cache of parsed settings, which also deduplicates equal settings. Previews access it from other threads. */
+    /**
+     * Cache of parsed settings, which lets applications with equal settings share one object. Other threads also use
+     * the cache when they preview a change.
+     */
     private final Map<SettingsText, ReadSettings> known = new HashMap<>();
 
     private long knownBytes;
@@ -80,8 +85,8 @@ final class OfferValidator {
     /**
      * A key in the cache of parsed settings.
      *
-     * @param application the application's name if the operator has overrides for it. Otherwise empty, so that
-     *     applications with the same settings share a cache entry
+     * @param application normally empty, so that applications can share cache entries. An application with operator
+     *     overrides uses its name
      */
     private record SettingsText(
             String application, @Nullable String own) {}
@@ -154,11 +159,11 @@ final class OfferValidator {
     }
 
     /**
-     * Checks whether a tenant's {@code rewrite} filter sets a host that the tenant may not use, and returns that host.
-     * Such a filter would let the tenant reach other sites on a shared server, from the load balancer's address.
+     * Checks whether a tenant rewrites the Host header to a name that it does not own, and returns the first such name.
+     * Such a rewrite could reach other sites on a shared server.
      *
-     * <p>{@code localhost} is allowed if the endpoint is behind the tenant's own tunnel, because the tenant can reach
-     * that server anyway.
+     * <p>A rewrite to {@code localhost} is allowed for endpoints on the tenant's own machine, such as those behind its
+     * tunnel.
      */
     private Optional<String> foreignHost(
             String source, @Nullable String own, @Nullable InetSocketAddress endpoint, Claims rights) {
@@ -329,8 +334,8 @@ final class OfferValidator {
     }
 
     /**
-     * Converts the port, domains and paths in {@code place} to the routes to block. Routes that {@code rights} do not
-     * allow are left out, so that a tenant cannot block someone else's site.
+     * Returns the routes to block on behalf of an application. They are limited by the owner's permissions, so that a
+     * tenant cannot block someone else's site.
      */
     RouteSet routes(ClosedPath.Place place, Claims rights) {
         Request request = new Request(place.listenPort(), place.domains(), place.paths(), place.permitted(), rights);
@@ -338,10 +343,10 @@ final class OfferValidator {
     }
 
     /**
-     * Returns whether an application has a protective filter, such as a password or an allow list, beyond the defaults
-     * that all applications get. Unreadable settings count as protection, because they may contain such a filter.
+     * Returns whether an application has its own protection, such as a password or an allow list. Global default
+     * filters do not count. To be safe, returns true if the settings cannot be parsed.
      *
-     * @param own the application's own settings as JSON, or null if it has none
+     * @param own the application's settings as JSON, or null
      */
     boolean isProtected(String name, @Nullable String own) {
         List<FilterSpec> common = policy.defaults().settings().filters();
@@ -355,7 +360,7 @@ final class OfferValidator {
     /** Returns the requested routes that are permitted, and adds a line to {@code refusals} for each rejection. */
     private RouteSet routes(String source, ApplicationProtocol protocol, Request request, List<Problem> refusals) {
         int asked = request.listenPort() == null ? defaultPort(protocol) : request.listenPort();
-        // If the application asks for the port that only redirects to HTTPS, serve it on the HTTPS port instead.
+        // If the requested port is used only for redirects to HTTPS, serve the application on the HTTPS port instead.
         boolean moved = !protocol.takesWholePort() && policy.tls().movesToHttps(asked);
         int port = moved ? policy.tls().httpsPort() : asked;
         RouteSet routes = RouteSet.NONE;
@@ -383,9 +388,10 @@ final class OfferValidator {
     }
 
     /**
-     * Assembles an application's validated endpoints, routes and settings. Three errors drop the endpoints but keep the
-     * routes reserved: unreadable settings, unreadable CA certificates, and a path that is a pattern instead of a
-     * prefix.
+     * Assembles an application's validated endpoints, routes and settings.
+     *
+     * <p>Some errors make the application unsafe to serve: invalid settings, invalid CA certificates, or a wildcard in
+     * a path. The result then has no endpoints, but still reserves the routes.
      */
     private Offer offer(
             String source,
@@ -495,9 +501,8 @@ final class OfferValidator {
         for (String path : request.paths().isEmpty() ? List.of("/") : request.paths()) {
             String prefix = withoutTrailingSlash(path);
             if (PathPrefix.isPattern(path)) {
-                // Path patterns are not supported, but still reserve the literal prefix before the pattern. Otherwise,
-                // another application would receive the requests meant for this application, without this application's
-                // filters.
+                // Patterns such as /admin/* are not supported, so use the part before the wildcard. If we dropped the
+                // path, its requests would go to another application and bypass this application's filters.
                 prefix = PathPrefix.beforePattern(path);
             }
             if (!PATH.matcher(path).matches()) {

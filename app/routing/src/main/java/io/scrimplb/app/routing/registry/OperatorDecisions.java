@@ -13,10 +13,10 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * An immutable snapshot of the operators' overrides for endpoints, members and maintenance.
+ * An immutable snapshot of the overrides that operators have set, such as drains and maintenance mode.
  *
- * @param members the state of each member that is not enabled, by handle
- * @param now the time of the snapshot; maintenance that ended earlier is ignored
+ * @param members maps each member's unique name to its state. Enabled members are omitted
+ * @param now the time of the snapshot, used to tell whether maintenance has ended
  */
 record OperatorDecisions(SharedConfig shared, Map<String, AdminState> members, Instant now) {
 

@@ -22,11 +22,11 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Answers the questions that commands such as {@code scrimp add} ask about an application: at which URLs it is served,
- * what it conflicts with, and which other applications a change would affect. Has no side effects. Not thread-safe.
+ * Answers queries from commands such as {@code scrimp add}. An answer can list an application's URLs, its conflicts,
+ * and the other applications that a change would affect. Has no side effects. Not thread-safe.
  *
- * <p>Tenants are not told about effects on other applications. Computing them is expensive, and would reveal the names
- * of other people's applications.
+ * <p>Tenants do not get the list of affected applications. The list is expensive to compute and would reveal other
+ * people's application names.
  */
 record Placements(Plan plan, ApplicationTable applications, OfferIntake intake, Moment now) {
     /** Maximum number of routes listed in an answer. */
@@ -95,8 +95,8 @@ record Placements(Plan plan, ApplicationTable applications, OfferIntake intake, 
         if (present.byEndpoint().stream()
                 .noneMatch(entry ->
                         Objects.equals(entry.terms().written(), offer.terms().written()))) {
-            // Do not report the application as served yet. The member asks about new settings, but the announcement
-            // with those settings has not arrived.
+            // The member has changed the application's settings, but we have not received the announcement yet. Answer
+            // that the application is not served.
             return new Placement(number, Placement.State.FREE, List.of(), List.of());
         }
         List<String> notes = new ArrayList<>(refusals(member, name));
@@ -166,8 +166,8 @@ record Placements(Plan plan, ApplicationTable applications, OfferIntake intake, 
             String name = inquiry.application().name();
             Announcement last = Objects.requireNonNullElse(member.announcement(), Announcement.NONE);
             List<Application> offered = new ArrayList<>(last.applications());
-            // Simulate the backend's next announcement, starting by removing the application. If the command only
-            // unblocks routes (isClosed), remove just the unreadable definitions and keep the working ones.
+            // Simulate the backend's next announcement, starting by removing the application. If the inquiry is only
+            // about unblocking routes, remove just the placeholders that block them.
             offered.removeIf(one -> one.name().equals(name)
                     && (one.isClosed() || !inquiry.application().isClosed()));
             if (inquiry.question() == Inquiry.Question.ADDING) {
@@ -186,9 +186,9 @@ record Placements(Plan plan, ApplicationTable applications, OfferIntake intake, 
     }
 
     /**
-     * Returns whether adding {@code lease} must be simulated to find its effects on other applications. Simulation is
-     * costly, and many servers may register at once. It is therefore done only for the operator's leases, and only if
-     * their routes could overlap with another application's.
+     * Returns whether to simulate how a new lease affects other applications. Simulation is costly, so it is limited to
+     * the operator's own leases. It is also skipped if the lease's routes cannot overlap with another application's
+     * routes.
      */
     static boolean needsPreview(LeasedEndpoint lease, OfferIntake intake, ApplicationTable applications) {
         String name = intake.name(lease.application(), lease.facts());
@@ -225,8 +225,10 @@ record Placements(Plan plan, ApplicationTable applications, OfferIntake intake, 
     }
 
     /**
-     * Returns a problem if another running application already has a route that {@code offer} needs. Routes that the
-     * application {@code name} already serves are not checked.
+     * Returns a problem if a requested route is taken by another running application. Routes that the requesting
+     * application already serves are not checked.
+     *
+     * @param name the name of the requesting application
      */
     private Optional<Problem> holder(String name, Offer offer) {
         RouteSet routes = offer.routes();
@@ -264,8 +266,8 @@ record Placements(Plan plan, ApplicationTable applications, OfferIntake intake, 
     /**
      * Simulates a change and returns its effects.
      *
-     * <p>Tenants normally get their routes only a short while after a restart. The simulation skips that wait, or it
-     * would miss routes that the change takes away from tenants.
+     * <p>For a short time after startup, tenants have no routes. The simulation assumes that this period is over, so
+     * that effects on tenants are not missed.
      */
     private Effects preview(String name, Sources changed, List<ClosedPath> removals) {
         PlanPolicy policy = plan.policy().withLimitedWait(false);
@@ -274,8 +276,7 @@ record Placements(Plan plan, ApplicationTable applications, OfferIntake intake, 
     }
 
     /**
-     * Returns whether the load balancer would forward requests to itself if it listened on the port of {@code
-     * endpoint}.
+     * Returns whether a new listener on the endpoint's port would make the load balancer forward requests to itself.
      */
     private boolean wouldListenAt(InetSocketAddress endpoint) {
         return plan.spec().listeners().stream()
@@ -286,8 +287,8 @@ record Placements(Plan plan, ApplicationTable applications, OfferIntake intake, 
     }
 
     /**
-     * Returns the error messages for the backend {@code known} that concern either {@code application} or the backend
-     * as a whole.
+     * Returns a backend's error messages. Includes general errors and errors about {@code application}, but not errors
+     * about other applications.
      */
     private List<String> refusals(MemberSource known, String application) {
         return plan.refusalsOf(known).stream()

@@ -19,8 +19,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The output of the {@link Planner}: the desired state of the proxy, the status and the problems. A plan also holds its
- * inputs and the route ownership, which are the starting point of the next plan. Immutable and thread-safe.
+ * The output of the {@link Planner}: the proxy's desired state, plus status and problem reports. A plan also records
+ * its inputs and who owns each route, because the next plan builds on this information. Immutable and thread-safe.
  */
 public final class Plan {
     private final Sources sources;
@@ -45,8 +45,8 @@ public final class Plan {
     private volatile @Nullable List<ExportedUpstream> served;
 
     /**
-     * @param applications the table, which the plan takes over and the caller must no longer modify
-     * @param previous supplies the unchanged parts; null for the first plan
+     * @param applications the registered applications. The caller must not modify the table afterwards
+     * @param previous the previous plan, whose unchanged parts are reused; null for the first plan
      */
     Plan(Sources sources, PlanPolicy policy, ApplicationTable applications, @Nullable Plan previous, Moment now) {
 
@@ -123,9 +123,9 @@ public final class Plan {
     }
 
     /**
-     * Returns the hosts for which a certificate may be ordered, each with the rights of the tenant or operator that
-     * serves it. These are the hosts whose TLS is terminated here, including wildcards other than {@code *}. Hosts
-     * beyond a tenant's quota are omitted.
+     * Returns the hosts that are eligible for a certificate, each mapped to its owner's permissions. This load balancer
+     * must terminate TLS for the host, and the host must fit within its owner's quota. Wildcard hosts are eligible, but
+     * a bare {@code *} is not.
      */
     public Map<String, Claims> certificateHosts() {
         return certificateHosts;
@@ -186,7 +186,7 @@ public final class Plan {
     }
 
     /**
-     * Describes how the routes and their protection differ from those of an earlier plan.
+     * Compares this plan with an earlier plan, and returns the changes to routing and access control.
      *
      * @param changed the applications that were changed on purpose
      */
@@ -235,13 +235,12 @@ public final class Plan {
         });
         Map<String, Claims> rights = assignment.rightsByHost();
         rights.keySet().retainAll(decrypted);
-        // Each host that needs a certificate is mapped to the rights of whoever serves it. If that is unknown, assume
-        // the narrowest rights, which cover only that host.
+        // Every host that needs a certificate must be in the map. The default rights cover only the host itself.
         decrypted.forEach(host -> rights.computeIfAbsent(host, only -> new Claims(List.of(only), List.of())));
         return Collections.unmodifiableMap(rights);
     }
 
-    /** Assigns a revision to the next plan's spec. The revision is incremented only if the content has changed. */
+    /** Returns {@code next} with a new revision number, or the current spec if the content is unchanged. */
     private ProxySpec nextRevision(ProxySpec next) {
         return withRevision(next, spec.revision()).equals(spec) ? spec : withRevision(next, spec.revision() + 1);
     }

@@ -3,9 +3,9 @@ package io.scrimplb.app.routing.registry;
 import io.scrimplb.app.core.certificates.TlsMaterial;
 
 /**
- * The rules and certificates with which announced applications are turned into a routing plan.
+ * The rules and certificates needed to build a routing plan from the announced applications.
  *
- * @param limitedWait true during the short period after startup in which tenants get no routes; see {@link
+ * @param limitedWait whether tenants' routes are still withheld because the load balancer has just started; see {@link
  *     Registry#LIMITED_WAIT}
  */
 record PlanPolicy(
@@ -16,8 +16,8 @@ record PlanPolicy(
         boolean limitedWait) {
 
     /**
-     * Returns a copy with a new operator policy. The retention settings keep their startup values, and endpoints that
-     * were forbidden stay forbidden.
+     * Returns a copy with a new operator policy. The new policy cannot change the retention settings or allow a
+     * previously forbidden endpoint.
      */
     PlanPolicy with(RegistryPolicy next) {
         var merged = new RegistryPolicy(

@@ -20,14 +20,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Computes the next routing {@link Plan} from the announced applications, the operator's policy, the previous plan and
- * the time. It reads no clock, does no I/O and never modifies its arguments, so any thread can preview a change by
- * calling {@link #plan}.
+ * the time. It reads no clock, does no I/O and never modifies its arguments. Any thread can preview a change by calling
+ * {@link #plan}.
  *
- * <p>The planner must see every change, in order, for two reasons. The first application to request a route gets it.
- * And a route with protective filters must stay blocked after its application stops, however briefly it ran.
+ * <p>The planner must see every change, in order. Routes are assigned first come, first served. Even a short-lived
+ * application matters, because its protected routes must stay blocked after it stops.
  *
- * <p>An instance builds one plan and is not thread-safe. Call {@link #advance} for each change in a burst, and then
- * {@link #finish} to build the proxy's spec once.
+ * <p>An instance builds one plan and is not thread-safe. Call {@link #advance} for each change, and then call {@link
+ * #finish} once to build the proxy's spec.
  */
 public final class Planner {
     private final @Nullable Plan previous;
@@ -63,9 +63,9 @@ public final class Planner {
     }
 
     /**
-     * Computes the plan that would follow {@code previous} if some routes were also blocked or unblocked.
+     * Computes the next plan, with additional changes to the set of blocked routes.
      *
-     * @param merged the changes to the blocked routes, for example from {@code scrimp remove}
+     * @param merged the routes to block or unblock
      */
     static Plan plan(Sources sources, List<ClosedPath> merged, PlanPolicy policy, Plan previous, Moment now) {
         Planner planner = new Planner(previous);
@@ -77,8 +77,8 @@ public final class Planner {
     }
 
     /**
-     * Returns the plan that a different configuration would produce. The preview includes the routes of members with
-     * join tokens, even during the period after startup in which those routes are withheld.
+     * Returns the plan that a different configuration would produce. The preview includes tenants' routes even during
+     * startup, when the real plan still holds them back.
      */
     public static Plan preview(Plan current, RegistryPolicy policy, List<StaticBackend> backends) {
         Sources sources = current.sources().withStaticBackends(backends, true);
@@ -103,8 +103,8 @@ public final class Planner {
     }
 
     /**
-     * Applies the latest announcements and policy. They count as processed even if this method throws, so that a faulty
-     * announcement is not retried and cannot block later changes.
+     * Applies the latest announcements and policy. If this method throws, the same input is not tried again. One faulty
+     * announcement therefore cannot block later changes.
      *
      * @return whether the plan may change
      */
@@ -209,17 +209,18 @@ public final class Planner {
     }
 
     /**
-     * Removes the applications of backends and leases whose credentials have been revoked. Their routes are released at
-     * once. Routes that had protective filters stay blocked, so that their requests cannot reach another application.
+     * Handles revoked credentials by removing the applications of the affected backends and leases. The routes are
+     * released at once, unless a filter protected them. Protected routes stay blocked, so that their requests cannot
+     * reach another application.
      */
     private void revoke(Sources before, Set<String> revoked) {
         List<String> names = new ArrayList<>(applications.namesOf(application -> !application.isOnlyRemembered()));
         for (String handle : revoked) {
             Source source = before.get(handle);
             applications.remove(handle, source instanceof Source.Lease);
-            // Also forget the applications in this machine's last announcement. They are missing from 'names' if the
-            // machine was already unreachable. Skip this for tenants, who could otherwise evict someone else's
-            // application by announcing its name.
+            // The 'names' set omits the applications of unreachable machines, so read the last announcement too. Skip
+            // untrusted machines. Otherwise a tenant could get someone else's application removed by announcing its
+            // name.
             if (source instanceof MemberSource member && member.isTrusted() && member.announcement() != null) {
                 member.announcement().applications().forEach(application -> names.add(application.name()));
             }
@@ -243,8 +244,8 @@ public final class Planner {
     }
 
     /**
-     * Revalidates the applications of the members and leases selected by {@code handles}. Skips backends that have left
-     * the cluster.
+     * Revalidates the applications of each member or lease whose handle matches the predicate. Skips backends that have
+     * left the cluster.
      */
     private void resubmit(Predicate<String> handles) {
         sources.announcers()
@@ -265,7 +266,7 @@ public final class Planner {
     }
 
     /**
-     * Blocks or unblocks routes as {@code entries} specify, and returns whether anything changed. See {@link
+     * Applies changes to the set of blocked routes, and returns whether they had any effect. See {@link
      * ClosedPaths#merge}.
      */
     boolean merge(List<ClosedPath> entries) {
@@ -279,8 +280,8 @@ public final class Planner {
     }
 
     /**
-     * Cleans up after {@code scrimp remove}. Drops the application's reserved routes, and its endpoints on backends
-     * that have left the cluster.
+     * Forgets an application after {@code scrimp remove}. Releases its reserved routes, and deletes the application
+     * from the remembered announcements of departed backends.
      */
     private void forgetRemoved(ClosedPath entry) {
         OfferIntake intake = intake();
@@ -330,12 +331,11 @@ public final class Planner {
     }
 
     /**
-     * Returns whether a backend that has left the cluster can be forgotten early. There are two main cases: no
-     * application needs it and it has been gone for {@code rememberFor}, or all its TCP endpoints have been unreachable
-     * for that long.
+     * Returns whether a departed backend can be forgotten early.
      *
-     * <p>UDP endpoints cannot be probed. A UDP-only backend is assumed to be unreachable if it used a tunnel, and
-     * reachable otherwise.
+     * <p>This requires that all its TCP endpoints have been unreachable for the {@code rememberFor} period. In two
+     * cases, absence from the cluster for that period is enough: no application needs the backend, or the backend has
+     * only tunnelled UDP endpoints.
      */
     private boolean isUseless(MemberSource backend, Set<String> needed) {
         boolean leftLongAgo = isLongAgo(backend.away().since());

@@ -15,15 +15,12 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whether a listen port is used for HTTP, raw TCP or TLS passthrough when applications disagree. A UDP port has
- * only one possible use.
+ * Resolves conflicts over a listen port's protocol: HTTP, raw TCP or TLS passthrough.
  *
- * <p>Static backends win over the operator's other applications, which win over tenants. Among equals, the port keeps
- * its protocol as long as any application needs it. A new TCP application therefore cannot displace running HTTP
- * applications. A tenant whose routes were rejected has no say.
+ * <p>The priority order is static backends, the operator's other applications, and then tenants. Rejected tenant routes
+ * do not count. In a tie, the port keeps its current protocol, so a newcomer cannot displace running applications.
  *
- * <p>A port that terminates TLS can also pass TLS connections through. The same rules then decide between the two for
- * each host.
+ * <p>TLS termination and passthrough can share a port. The same rules then decide for each host.
  */
 final class PortUsage {
     private final ListenPort port;
@@ -38,14 +35,14 @@ final class PortUsage {
 
     private ClaimPolicy policy;
     private Route.Kind use = Route.Kind.HTTP;
-    /** The application whose request decided which protocol the port speaks, or null if the port is unused. */
+    /** The application that determined this port's protocol, or null if the port is unused. */
     private @Nullable Claimant holder;
     /** The claim of a former holder that has returned. It gets the port back as soon as its request is admitted. */
     private @Nullable RouteClaim returned;
 
     /**
-     * Why the load balancer needs this port itself (for DNS or HTTP/3), or empty if it does not. A reserved port is not
-     * available to raw TCP or UDP applications.
+     * Present if the port is reserved for the load balancer's own DNS or HTTP/3 service. Raw TCP and UDP applications
+     * cannot use a reserved port.
      */
     private Optional<Obstacle> reserved = Optional.empty();
 
@@ -110,8 +107,8 @@ final class PortUsage {
     }
 
     /**
-     * Chooses the port's protocol from the requests of the operator's applications. Call this after the requests have
-     * changed. If only tenants request the port, the choice is left to {@code settleAmongLimited}.
+     * Chooses the port's protocol, considering only the operator's applications. Call this whenever the routes
+     * requested on the port change. For a port that only tenants use, {@code settleAmongLimited} makes the choice.
      */
     void settle() {
         Map<Route.Kind, Claimant> firsts = new EnumMap<>(Route.Kind.class);
@@ -126,9 +123,9 @@ final class PortUsage {
     }
 
     /**
-     * Chooses the protocol of a port that only tenants request. Does nothing if the operator requests it too.
+     * Chooses the protocol of a port that only tenants use. Does nothing for other ports.
      *
-     * @param admitted for each kind of route, the highest-priority application whose request was not rejected
+     * @param admitted for each kind of route, the highest-priority application that was accepted
      */
     void settleAmongLimited(Map<Route.Kind, Claimant> admitted) {
         boolean limited = byKind.values().stream()
@@ -207,8 +204,8 @@ final class PortUsage {
     }
 
     /**
-     * Returns whether the application {@code one} beats {@code other} when they want different protocols on this port.
-     * The higher rank wins. Ties go to the protocol already in use, and then to whoever asked first.
+     * Settles a protocol conflict between two applications, returning true if the first has priority. The criteria are,
+     * in order: higher rank, matching the port's current protocol, and earlier arrival.
      */
     private boolean hasPriority(Claimant one, Route.Kind kind, Claimant other, Route.Kind otherKind) {
         int order = one.rank().compareTo(other.rank());
@@ -240,8 +237,8 @@ final class PortUsage {
     }
 
     /**
-     * Returns the highest-priority application that requests the given use of the port. On a port that terminates TLS,
-     * a request for TLS passthrough counts as a request for HTTP, because both use the same listener.
+     * Returns the highest-priority application that requests a route of the given kind on this port. On a port that
+     * terminates TLS, passthrough routes share the HTTP listener, so they count as HTTP routes.
      */
     private @Nullable Claimant firstOf(Route.Kind kind, Map<Route.Kind, Claimant> firsts) {
         Claimant first = firsts.get(kind);

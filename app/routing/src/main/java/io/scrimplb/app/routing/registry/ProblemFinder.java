@@ -73,8 +73,8 @@ final class ProblemFinder {
             }
         }
         if (previous.stream().map(problem -> problem.withSince(now)).toList().equals(List.copyOf(found))) {
-            // Fast path for an unchanged list. The general path below has to render each problem's message to match old
-            // and new problems.
+            // Return early if nothing has changed. Matching old and new problems is slow, because it renders every
+            // message.
             return previous;
         }
         Problems dated = new Problems();
@@ -145,8 +145,8 @@ final class ProblemFinder {
     }
 
     /**
-     * Returns whether to show a problem to operators. Only a limited number are shown per tenant, and each call counts
-     * toward that limit. The limit does not affect what the tenant's own backends are told.
+     * Counts a problem and returns whether to show it to operators. Operators see only a limited number of problems per
+     * tenant. The limit does not affect what is reported to the tenant's backends.
      */
     private boolean isShown(Problem problem, @Nullable String source) {
         Subject subject = problem.subject();
@@ -163,9 +163,10 @@ final class ProblemFinder {
     }
 
     /**
-     * Queues a problem to be reported to the backend or lease {@code source}.
+     * Adds a problem to the report for {@code source}, which identifies a backend or lease.
      *
-     * @return false if it is a duplicate or too many are queued already; static backends have no limit
+     * @return false if the problem is a duplicate or the report is full. The report for static backends has no size
+     *     limit
      */
     private boolean tell(String source, Problem problem) {
         Set<Problem> ofSource = bySource.computeIfAbsent(source, member -> new LinkedHashSet<>());
@@ -173,13 +174,13 @@ final class ProblemFinder {
     }
 
     /**
-     * Warns about risky ports that are open to everyone because they have no {@code allow} filter.
+     * Warns about risky ports that have no {@code allow} filter.
      *
      * <p>A UDP port is risky if it can be abused for amplification attacks.
      *
      * <p>A raw TCP port is risky if its backend is configured for a tunnel. Remote clients then appear to come from
-     * localhost, which the application may trust. The same holds if that backend runs on this machine and bypasses the
-     * tunnel. TCP ports behind a child load balancer are skipped, because the child reports them itself.
+     * localhost, so the application may trust them. The TCP ports of child load balancers are skipped, because each
+     * child reports its own.
      */
     void findOpenPorts(ProxySpec spec) {
         for (UpstreamSpec upstream : spec.upstreams()) {
@@ -244,8 +245,8 @@ final class ProblemFinder {
     }
 
     /**
-     * Explains that an endpoint gets no requests because it lacks the filters that protect the application. The hint
-     * suggests {@code scrimp promote} or {@code scrimp remove}, whichever would admit the endpoint.
+     * Explains that an endpoint gets no traffic because it lacks the application's protective filters. The hint
+     * suggests {@code scrimp promote} where possible, and {@code scrimp remove} otherwise.
      */
     private static Problem keptOut(RegisteredApplication application, Offer offer) {
         RegistryProblem reason = application
@@ -255,8 +256,8 @@ final class ProblemFinder {
                         : RegistryProblem.CONTAINER_SEEMS_OLDER)
                 .orElse(RegistryProblem.PROTECTION_DIFFERS);
         ApplicationVersion version = offer.terms().version();
-        // Suggest promoting the version only if that would help. It would not if the current filters come from a static
-        // backend, because those take precedence over any version.
+        // Do not suggest "scrimp promote" if the current filters come from a static backend. Promoting a version cannot
+        // override those filters.
         boolean promotable = application.decisiveOffer().filter(Offer::isStatic).isEmpty()
                 && !version.equals(ApplicationVersion.NONE)
                 && application.plan().keepsWaiting(version);
@@ -266,7 +267,7 @@ final class ProblemFinder {
         return problem.withCause(reason.about(application.name(), offer.source()));
     }
 
-    /** Reports each endpoint whose settings or filters differ from those that the application uses. */
+    /** Reports endpoints that disagree with their application's effective settings or filters. */
     private static void findOverruled(RegisteredApplication application, List<Finding> findings) {
         Optional<Offer> decisive = application.decisiveOffer();
         if (decisive.isEmpty()) {
@@ -317,8 +318,8 @@ final class ProblemFinder {
         for (MemberSource known : sources.away()) {
             // A missing load balancer is reported separately.
             if (known.away().missing() && known.isBackend() && neededSources.contains(known.handle())) {
-                // Show a tenant's backend by its handle, not its name. A tenant chooses the name itself, and could use
-                // it to impersonate another machine.
+                // Identify a tenant's backend by its unique handle, because the tenant could copy another machine's
+                // name.
                 String name = known.isTrusted() ? known.name() : known.handle();
                 ApplicationTable.Endpoints endpoints = table.endpoints(known.handle());
                 List<InetSocketAddress> checked =
@@ -356,11 +357,13 @@ final class ProblemFinder {
     }
 
     /**
-     * Returns whether the operator has configured a tenant's application under its {@code qualified} name ({@code
-     * blog@example.com}), and not just its {@code plain} name ({@code blog}).
+     * Returns whether the operator has configured settings under the qualified name of a tenant's application.
      *
-     * <p>If the plain name has filters, the qualified name must have filters too. Otherwise, any trivial override, such
-     * as a drained endpoint, would silence the warning that the application is unprotected.
+     * <p>If filters are configured under the plain name, the qualified name must have filters too. Otherwise any
+     * trivial setting would silence the warning that the application is unprotected.
+     *
+     * @param qualified a name such as {@code blog@example.com}
+     * @param plain the name without the tenant, such as {@code blog}
      */
     private static boolean hasOwnSettings(SharedConfig shared, String qualified, String plain) {
         return shared.application(plain).settings().hasFilters()

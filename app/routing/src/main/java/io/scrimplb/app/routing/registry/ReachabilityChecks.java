@@ -42,7 +42,7 @@ final class ReachabilityChecks {
     }
 
     private final Map<InetSocketAddress, Check> checks = new LinkedHashMap<>();
-    /** The earliest time for the next batch of checks. Enforces a pause after a batch of the maximum size. */
+    /** The earliest time at which more checks may start. Used to pause after each full batch. */
     private Uptime resumeAt = Uptime.START;
 
     /**
@@ -54,11 +54,11 @@ final class ReachabilityChecks {
     }
 
     /**
-     * Updates the set of endpoints to check. An endpoint that is in neither of the given sets is dropped once it has
-     * had its first check.
+     * Updates which endpoints are tracked. An endpoint that is in neither argument is forgotten, provided that its
+     * first check has started.
      *
      * @param away the endpoints of all absent backends
-     * @param needed the endpoints to check repeatedly, because they receive requests as long as they are reachable
+     * @param needed the endpoints to check repeatedly, because applications still depend on them
      */
     void follow(Set<InetSocketAddress> away, Set<InetSocketAddress> needed, Uptime now) {
         needed.forEach(this::add);

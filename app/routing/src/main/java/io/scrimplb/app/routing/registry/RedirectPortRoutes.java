@@ -19,14 +19,14 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
- * Derives the routes of the port that redirects HTTP to HTTPS. An instance is used for a single spec.
+ * Builds the routes for the port that redirects HTTP to HTTPS. Each instance is used once.
  *
- * <p>Applications with {@code plain-http} are served on this port without a redirect. So are applications that request
- * it as their listen port, if it is listed in {@code plain-ports}.
+ * <p>An application can opt out of the redirect by setting {@code plain-http}. It can also use this port directly, if
+ * the port is listed in {@code plain-ports}.
  *
- * <p>All other HTTPS routes are copied to this port too. Otherwise, an unencrypted application at {@code /} would
- * receive the requests meant for an HTTPS-only application at {@code /admin}. The copies also serve requests that a
- * trusted proxy received over HTTPS.
+ * <p>The routes of HTTPS-only applications are copied to this port too. Otherwise a plain HTTP application at {@code /}
+ * would receive the requests for an HTTPS-only application at {@code /admin}. The copied routes are also needed behind
+ * a trusted proxy that terminates TLS.
  */
 final class RedirectPortRoutes {
 
@@ -38,7 +38,7 @@ final class RedirectPortRoutes {
     private final Map<String, RegisteredApplication> applications;
     private final ProblemFinder problems;
 
-    /** The routes derived so far. {@code taken} holds the paths that they occupy on each host. */
+    /** The routes created so far. Their paths are also recorded in {@code taken}, by host. */
     private final List<RouteSpec> routes = new ArrayList<>();
 
     private final Map<String, Set<String>> taken = new HashMap<>();
@@ -56,7 +56,10 @@ final class RedirectPortRoutes {
         this.problems = problems;
     }
 
-    /** Returns the routes, or an empty list if there is no redirect port or it redirects every request. */
+    /**
+     * Returns the routes for the port that redirects HTTP to HTTPS. The list is empty if there is no such port, or if
+     * every request is simply redirected.
+     */
     List<RouteSpec> derive() {
         int port = tls.redirectPort().orElse(-1);
         Set<String> wanted = wanted(tls.redirects(port));
@@ -104,8 +107,8 @@ final class RedirectPortRoutes {
             }
         });
         elsewhere.removeAll(wanted);
-        // Report applications that ask for plain-http but cannot get it. Skip the report if plain-http is the default
-        // for all applications, because a default only applies where possible.
+        // Report applications whose plain-http setting cannot be honoured. Stay silent if plain-http is the global
+        // default, since defaults apply only where possible.
         if (!asks(Optional.of(policy.claims().defaults().settings().filters()))) {
 
             elsewhere.forEach(name -> problems.addForSettings(
@@ -120,7 +123,10 @@ final class RedirectPortRoutes {
         return filters.isPresent() && filters.get().contains(PlainHttp.WANTED);
     }
 
-    /** Returns the hosts on which each of the given applications is served without TLS. */
+    /**
+     * Returns the hosts that are exempt from the HTTPS redirect, keyed by application. Only the applications in {@code
+     * wanted} are included.
+     */
     private Map<String, Set<String>> exemptHosts(Set<String> wanted, int port) {
         Map<String, Set<String>> exempt = new TreeMap<>();
         for (RouteSpec route : at(tls.httpsPort())) {
@@ -156,8 +162,8 @@ final class RedirectPortRoutes {
     }
 
     /**
-     * Returns whether an application's {@code plain-http} setting comes from a tenant, and therefore needs a permission
-     * check. The setting needs no check if the operator made it, even for a tenant's application.
+     * Returns whether {@code plain-http} was enabled by a tenant rather than by the operator. Only a tenant's setting
+     * needs a permission check.
      */
     private boolean isWishOfTenant(String name) {
         return rights(name).anyMatch(rights -> !rights.unlimited())
@@ -165,8 +171,8 @@ final class RedirectPortRoutes {
     }
 
     /**
-     * Returns the token rights of the backend whose settings the application {@code name} uses. If it has no backend
-     * left, returns the rights of the tenants that last ran it.
+     * Returns the rights of the backend that supplies an application's settings. If the application has no backends,
+     * returns the rights of the tenants that last ran it.
      */
     private Stream<Claims> rights(String name) {
         RegisteredApplication application = application(name);
@@ -177,11 +183,11 @@ final class RedirectPortRoutes {
     }
 
     /**
-     * Returns who has applications on each host: tenants, the operator or both. A tenant may not turn on plain HTTP for
-     * a host that it shares.
+     * Returns the owners of each host. An owner is a tenant or operator with an application on the host. A tenant may
+     * enable plain HTTP only on hosts that it owns alone.
      *
-     * <p>A wildcard counts as shared with the hosts whose requests can fall through to it. For example, if {@code
-     * shop.example.com} has no route for {@code /}, its owners are also listed under {@code *.example.com}.
+     * <p>If requests for {@code shop.example.com} can fall through to {@code *.example.com}, the shop's owners also
+     * count as owners of the wildcard. This happens when the shop has no route for {@code /}.
      */
     private Map<String, Set<String>> owners() {
         Set<String> complete = new HashSet<>(passedOn());

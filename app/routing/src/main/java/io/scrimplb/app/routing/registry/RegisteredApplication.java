@@ -28,16 +28,15 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One application, combined from all backends that announce the same {@linkplain ApplicationNames name}. Each backend's
- * endpoints, routes and settings form an <em>offer</em>.
+ * One application, combined from all backends that announce the same {@linkplain ApplicationNames name}. What one
+ * backend announces for it is called an <em>offer</em>.
  *
- * <p>Not every backend gets requests. {@link TokenSharing} checks its join token, and {@link FilterHolders} checks its
- * filters. A backend with a different protocol normally waits until no backend uses the current one.
+ * <p>An offer must pass several checks to get requests. {@link TokenSharing} checks the join token, {@link
+ * FilterHolders} checks the filters, and the protocol must match the other offers.
  *
  * <p>When the last backend leaves, the application's routes stay reserved for a while.
  *
- * <p>An instance is never modified after it has been returned to a caller; every change is made on a copy. Routing
- * plans can therefore share unchanged applications and compare them by identity.
+ * <p>Effectively immutable: every change returns a copy. An unchanged application can be recognized by identity.
  */
 final class RegisteredApplication implements Cloneable {
     /**
@@ -51,7 +50,7 @@ final class RegisteredApplication implements Cloneable {
     private final String name;
 
     /**
-     * What each backend announces for this application, keyed by the backend's handle, in order of first announcement.
+     * Each backend's announcement for this application, keyed by backend. Ordered by when each backend first announced.
      */
     private Map<String, Offer> offers = Map.of();
 
@@ -65,15 +64,14 @@ final class RegisteredApplication implements Cloneable {
     private Set<String> excluded = Set.of();
 
     /**
-     * Identifies endpoints that must get no requests, for example because they lack the application's password filter.
-     * They stay excluded even if all other endpoints stop, so that an outage cannot remove the password.
+     * The endpoints that are excluded from serving, for example because they lack the application's password filter.
+     * They stay excluded during an outage, or the application would become unprotected.
      */
     private Rivals rivals = Rivals.NONE;
 
     /**
-     * Filter changes that {@link ClosedPaths} has not heard about yet. When a backend that already gets requests
-     * switches to previously rejected filters, the change is clearly deliberate, so those filters must be allowed from
-     * then on. Cleared by {@link #withRivals}.
+     * The endpoints whose exclusion should be lifted, because an active backend now uses the same filters. Kept until
+     * {@link ClosedPaths} calls {@link #withRivals}.
      */
     private List<Offer> adopted = List.of();
 
@@ -81,8 +79,8 @@ final class RegisteredApplication implements Cloneable {
     private RolloutSnapshot rollout = RolloutSnapshot.NONE;
 
     /**
-     * Whether a backend has announced the application again since {@code plan} was computed. Set only if that plan
-     * splits requests between versions.
+     * Whether the rollout plan predates the latest announcement. Tracked only while the plan splits requests between
+     * versions.
      */
     private boolean planIsOutdated;
 
@@ -90,8 +88,8 @@ final class RegisteredApplication implements Cloneable {
     private @Nullable List<FilterSpec> lastFilters;
     private long lastSettingsBytes;
     /**
-     * When the application's routes lost their last endpoint, which starts the countdown to releasing them. Null if no
-     * countdown is running.
+     * When the application's reserved routes lost their last endpoint, or null if no routes are reserved. Reservations
+     * expire after a while.
      */
     private @Nullable Uptime rememberedSince;
 
@@ -141,8 +139,8 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Makes {@code offer} share its route set with another backend that has equal routes. This saves memory, because
-     * most backends of an application announce the same routes.
+     * Deduplicates the route set of {@code offer} to save memory. Most backends of an application announce identical
+     * routes.
      */
     private Offer sharingRoutes(Offer offer) {
         for (Offer other : offers.values()) {
@@ -154,10 +152,10 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Returns a copy without the endpoints of the backend {@code source}.
+     * Returns a copy without one backend's endpoints. Its routes normally stay reserved for a while.
      *
-     * @param onPurpose true for a deliberate removal. If this was the last known backend, the routes are then released
-     *     at once instead of staying reserved for a while
+     * @param onPurpose whether the removal is deliberate. If so, and no backends remain, the routes are released at
+     *     once
      */
     RegisteredApplication withoutOffer(String source, boolean onPurpose, Context context) {
         Offer gone = offers.get(source);
@@ -192,10 +190,7 @@ final class RegisteredApplication implements Cloneable {
         return next.settle(context);
     }
 
-    /**
-     * Stops using the backend {@code source}, which has left the cluster, as a fallback. Does nothing if it was not
-     * one.
-     */
+    /** Returns a copy without the fallback endpoints of one departed backend. */
     RegisteredApplication withoutRetained(String source, Context context) {
         return retained.contains(source)
                 ? withRetained(retained.without(offer -> offer.source().equals(source)), context)
@@ -203,8 +198,8 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Drops the endpoints of tenants' backends that have left the cluster. Their routes are not released, so that the
-     * caller can register those backends again.
+     * Returns a copy without the endpoints of tenants' backends that have left the cluster. Their routes stay reserved,
+     * so that the caller can add the backends again.
      */
     RegisteredApplication withoutRetainedTenants() {
         RegisteredApplication next = copy();
@@ -213,8 +208,8 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Returns a copy with {@code others} as its fallback endpoints, which are those of backends that have left the
-     * cluster. Also recomputes which of them get requests.
+     * Returns a copy with new fallback endpoints, and recomputes which endpoints get requests. A fallback endpoint
+     * belongs to a backend that has left the cluster.
      */
     RegisteredApplication withRetained(RetainedOffers others, Context context) {
         RegisteredApplication next = copy();
@@ -223,8 +218,8 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Releases the routes that stayed reserved after their endpoints had gone. Also forgets the backends that have left
-     * the cluster, unless one of them still gets requests.
+     * Releases the reserved routes that have no endpoints. Also forgets the departed backends, unless any of them is
+     * still serving requests.
      */
     RegisteredApplication withoutRemembered(Context context) {
         RegisteredApplication next = copy();
@@ -233,8 +228,8 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Returns a copy without the reserved routes and fallback endpoints that tenants' backends left behind. The
-     * operator's are kept.
+     * Returns a copy that forgets departed tenant backends, including their reserved routes and fallback endpoints. The
+     * operator's backends are not affected.
      */
     RegisteredApplication withoutRememberedTenants(Context context) {
         RegisteredApplication next = withoutRetainedTenants();
@@ -297,8 +292,8 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Returns whether the application belongs to the operator rather than a tenant. One route requested by the operator
-     * is enough, even if its backend has since left.
+     * Returns whether the application belongs to the operator rather than a tenant. One route from an operator's
+     * backend is enough, even if that backend has left.
      */
     boolean isTrusted() {
         return requests.stream().anyMatch(request -> !request.rank().limited());
@@ -358,16 +353,16 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Returns whether the backend behind {@code offer} takes part in this application. It must use the application's
-     * protocol, and must not have been excluded for its token or its filters.
+     * Returns whether a backend may serve this application. The backend must use the application's protocol, and its
+     * join token and filters must have been accepted.
      */
     boolean isInUse(Offer offer) {
         return speaksTheProtocol(offer) && !isExcluded(offer) && !isKeptOut(offer);
     }
 
     /**
-     * Returns a copy that sends no requests to the endpoints identified by {@code recorded}. {@link ClosedPaths} uses
-     * this to exclude, for example, an old container that lacks the application's password filter.
+     * Returns a copy with a new list of excluded endpoints, which get no requests. An example is an old container that
+     * lacks the application's password filter.
      */
     RegisteredApplication withRivals(Rivals recorded, Context context) {
         if (recorded.equals(rivals) && adopted.isEmpty()) {
@@ -384,17 +379,18 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * If {@code offer} comes from a container that has been superseded by one with different filters, returns the newer
-     * container's filters and creation time. Otherwise returns empty.
+     * Looks for a newer container that has replaced this endpoint's container and uses different filters.
+     *
+     * @return the newer container's filters and creation time, or empty if there is no such container
      */
     Optional<ContainerProtection> newerProtection(Offer offer) {
         return rivals.newerThan(offer);
     }
 
     /**
-     * Returns whether the application is down until someone runs {@code scrimp remove}. For example, its
-     * password-protected container has stopped, and the only one left is excluded for having no password. The command
-     * forgets the old filters, so that the remaining container can get requests.
+     * Returns whether the application is down because its remaining endpoints have the wrong filters. For example, only
+     * an unprotected container is left after a password-protected container has stopped. Running {@code scrimp remove}
+     * clears this state.
      */
     boolean waitsForRemoval() {
         return availableOffers().stream().noneMatch(Offer::answers)
@@ -402,12 +398,11 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Returns the list of excluded endpoints, {@code known}, without the exclusions that no longer apply. An exclusion
-     * ends when:
+     * Returns the list of excluded endpoints with obsolete entries removed. An exclusion ends when:
      *
      * <ul>
-     * <li>the endpoint's definition is changed
-     * <li>a backend that gets requests switches to the same definition
+     * <li>the endpoint's definition changes
+     * <li>an active backend switches to the same definition
      * <li>an operator approves the endpoint's version, for example by promoting it
      * </ul>
      */
@@ -421,11 +416,11 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Returns {@code known} updated with the filters and creation time of the containers now in use. This allows older
-     * containers with different filters to be excluded later. A canary, or a version that is waiting for its rollout,
-     * is not recorded.
+     * Records the active containers' filters and creation time. This is later used to exclude older containers with
+     * different filters. Canaries and standby versions are not recorded.
      *
-     * @param decisive the endpoint whose filters the application uses
+     * @param decisive the endpoint that defines the application's filters
+     * @return an updated copy of {@code known}
      */
     Rivals withContainersInForce(Rivals known, Offer decisive) {
         List<Offer.Container> containers = entries(allOffers()).stream()
@@ -441,25 +436,25 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Adds endpoints with outdated filters to the exclusion list {@code known}, so that they cannot take over in an
-     * outage. If an endpoint's filters differ from those of {@code decisive}, its version decides:
+     * Excludes endpoints with outdated filters, so that they cannot take over in an outage. If an endpoint's filters
+     * differ from the application's, its version decides:
      *
      * <ul>
-     * <li>An earlier version is excluded.
-     * <li>A later version is a deliberate change, and is excluded only if a rollout has already replaced it.
-     * <li>The same version is excluded. The exception is a backend that {@linkplain FilterHolders set the filters}
-     * before it left the cluster, because {@code decisive} is only filling in for it.
+     * <li>An older version is excluded.
+     * <li>A newer version is excluded only if a rollout has replaced it.
+     * <li>The same version is excluded, unless its backend controls the filters and is just temporarily away.
      * </ul>
      *
-     * @param decisive the endpoint whose filters the application uses
+     * @param known the existing exclusions
+     * @param decisive the endpoint that defines the application's filters
      */
     Rivals withLeftOut(Rivals known, Offer decisive) {
         Rivals next = known;
         for (Offer entry : entries(allOffers().stream().filter(this::isInUse).toList())) {
             ApplicationVersion version = entry.terms().version();
             int age = decisive.terms().version().compareTo(version);
-            // The rollout may not have chosen either version yet, for example just after a restart. Either one could
-            // still end up supplying the application's filters, so neither counts as outdated.
+            // Just after a restart, the rollout may not have chosen between the two versions yet. In that case, neither
+            // is outdated.
             boolean undecided = isHeldBack(decisive) && isHeldBack(entry);
             boolean outdated = age == 0
                     ? offers.containsKey(entry.source()) || holders.isStranger(entry)
@@ -475,9 +470,8 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Returns whether the application must be watched for endpoints with conflicting filters. That is necessary if it
-     * has several announced endpoints, counting those of backends that have left. It is also necessary for a single
-     * container, because an older container may turn up later.
+     * Returns whether the application's endpoints could have conflicting filters. This takes at least two endpoints,
+     * counting departed backends. A single container also qualifies, because an older container may be restarted.
      */
     boolean mayHaveRivals() {
         List<Offer> entries = entries(allOffers());
@@ -493,10 +487,7 @@ final class RegisteredApplication implements Cloneable {
         return among.stream().flatMap(offer -> offer.byEndpoint().stream()).toList();
     }
 
-    /**
-     * Returns whether the backend behind {@code offer} gets no requests because its token does not entitle it to serve
-     * this application.
-     */
+    /** Returns whether a backend is barred from this application by the limits of its join token. */
     boolean isExcluded(Offer offer) {
         return excluded.contains(offer.source());
     }
@@ -510,8 +501,7 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Returns the endpoints to pass to the proxy. These are the {@link #availableOffers} whose filters match the
-     * application's.
+     * Returns the endpoints to pass to the proxy. Each must be available and have the same filters as the application.
      */
     List<Offer> servingOffers() {
         List<Offer> serving = availableOffers();
@@ -533,9 +523,8 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Returns the endpoints that have not been excluded. Those of current members come first, followed by those of
-     * backends that have left the cluster. Their filters may still differ from the application's, which {@code
-     * servingOffers} checks.
+     * Returns the endpoints that have not been excluded. Endpoints of departed backends come last. Unlike {@code
+     * servingOffers}, this method does not check their filters.
      */
     private List<Offer> availableOffers() {
         List<Offer> serving = new ArrayList<>();
@@ -548,17 +537,16 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Returns the endpoint whose settings apply to the whole application. Backends may announce different settings, but
-     * only one set can be used. Among the {@link #candidates} with the active filters, one that runs the current
-     * version is preferred.
+     * Returns the endpoint whose settings apply to the whole application, since backends may disagree. The chosen
+     * endpoint has the active filters and, if possible, runs the current version.
      */
     Optional<Offer> decisiveOffer() {
         return decisiveAmong(candidates());
     }
 
     /**
-     * Chooses the endpoint whose settings apply to the whole application. As a side effect, endpoints with other
-     * filters are removed from {@code candidates}.
+     * Chooses the endpoint whose settings apply to the whole application. As a side effect, removes the candidates
+     * whose filters differ from that endpoint's.
      */
     private Optional<Offer> decisiveAmong(List<Offer> candidates) {
         if (candidates.size() > 1) {
@@ -576,8 +564,8 @@ final class RegisteredApplication implements Cloneable {
             trusted.removeIf(offer -> !offer.answers());
         }
         if (!trusted.stream().allMatch(Offer::isChild)) {
-            // Ignore child load balancers. They run their filters themselves, so taking the application's settings from
-            // them could leave the other endpoints unprotected.
+            // Prefer backends to child load balancers. A child runs its filters itself, so using a child's settings
+            // here could leave the backends unprotected.
             trusted.removeIf(Offer::isChild);
         }
         if (plan().versions().size() > 1 && !trusted.stream().allMatch(this::isHeldBack)) {
@@ -592,8 +580,8 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Returns whether the backend {@code source} is unavailable but may come back. Either it announces the application
-     * without a running endpoint, or it has left the cluster but is still remembered.
+     * Returns whether a backend is only temporarily unavailable. This covers a backend with no running endpoint, and a
+     * backend that has recently left the cluster.
      */
     private boolean mayReturn(String source) {
         Offer offer = offers.get(source);
@@ -615,8 +603,8 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Returns the application's most trusted endpoints: its static backends if it has any, otherwise those on the
-     * operator's machines, otherwise the tenants'. Backends with unreadable settings are ignored.
+     * Returns the backends with the highest level of trust. Static backends rank first, the operator's backends second,
+     * and tenants' backends last. Backends with unreadable settings are ignored.
      */
     List<Offer> mostTrusted() {
         List<Offer> serving = availableOffers();
@@ -657,8 +645,8 @@ final class RegisteredApplication implements Cloneable {
         }
         List<OfferedVersion> versions = plannedVersions == null ? offeredVersions() : plannedVersions;
         rollout = latest.withVersions(versions, input);
-        // Recompute the routes and endpoints for the new rollout plan. This can bring a departed backend back into use
-        // as a fallback. If that changes the list of running versions, plan again.
+        // Apply the new rollout plan to the routes and endpoints. Doing so can reactivate a departed backend with
+        // another version, in which case we must plan again.
         if (!plan().equals(before) || !retained.isEmpty() || planIsOutdated) {
             planIsOutdated = false;
             settle(context);
@@ -680,8 +668,7 @@ final class RegisteredApplication implements Cloneable {
                 .max(Comparator.comparing(offer -> offer.terms().version()))
                 .map(RegisteredApplication::rolloutSettings)
                 .orElse(RolloutSettings.DEFAULT);
-        // Include the versions that get no requests because their filters differ. The operator can promote only
-        // versions that the rollout knows about.
+        // Also list versions that are excluded for having different filters, so that the operator can promote them.
         Stream<Offer> keptOut = offers.values().stream()
                 .filter(offer -> speaksTheProtocol(offer) && !isExcluded(offer))
                 .flatMap(offer ->
@@ -759,8 +746,7 @@ final class RegisteredApplication implements Cloneable {
             }
         }
         for (Offer offer : away) {
-            // This backend has left the cluster, but its endpoints still get requests. Request its routes at normal
-            // priority, not at the lower priority of routes without endpoints.
+            // The backend has left the cluster but still serves traffic, so its routes keep their normal priority.
             next.removeIf(request ->
                     request.rights().equals(offer.rights()) && request.routes().equals(offer.routes()));
             next.add(offer.request());
@@ -778,11 +764,11 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Selects the backends in {@code among} whose routes should be active. A version that is still waiting for its
-     * rollout is skipped, because requests for its new routes would be answered by the old version.
+     * Returns the backends whose routes should be active. A new version's routes stay inactive until its rollout
+     * starts, because the old version cannot serve them.
      *
-     * <p>While the rollout plan is out of date, existing routes are kept. Dropping a route even briefly could hand it
-     * to another application.
+     * <p>No route is deactivated on the basis of an outdated rollout plan, since another application could claim it in
+     * the meantime.
      */
     private List<Offer> serving(List<Offer> among) {
         return plan().split().groups().isEmpty()
@@ -796,9 +782,10 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Returns the application's routes with the lower priority that they get once their endpoints are gone.
+     * Returns reservations for the application's routes. A reservation is a lower-priority copy that holds a route
+     * while it has no endpoints.
      *
-     * @param ranks selects the routes to include, by their current rank
+     * @param ranks selects the routes by their current rank
      */
     private Set<RouteClaim.Request> remembered(Predicate<Claimant.Rank> ranks) {
         Set<RouteClaim.Request> remembered = new LinkedHashSet<>();

@@ -36,21 +36,23 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the routing {@link Plan} up to date as backends join, leave and announce applications, and as the configuration
- * changes. It records announcements in {@link Sources}, and has the {@link Planner} compute the result. It never blocks
- * and may be used only on the control thread.
+ * Keeps the routing {@link Plan} up to date when backends, applications or the configuration change. Announcements are
+ * stored in {@link Sources}, and the {@link Planner} computes the plan from them. The registry never blocks and may be
+ * used only on the control thread.
  *
- * <p>Mutating methods return whether the proxy's spec or the problems may have changed. Timeouts are processed only in
- * {@link #expire()}, which must be called once {@link #timeUntilDeadline()} has elapsed.
+ * <p>A mutating method returns true if the proxy's configuration or the problem list may have changed.
+ *
+ * <p>The registry has no timer. To process timeouts, the caller must call {@link #expire()} after the delay returned by
+ * {@link #timeUntilDeadline()}.
  */
 public final class Registry {
     /**
-     * How long tenants (members with join tokens) must wait for their routes after the first cluster view. A newly
-     * started load balancer does not know who owns which routes, so the first tenant to announce could take another
-     * owner's routes.
+     * How long tenants (members with join tokens) must wait for routes after a load balancer starts. The load balancer
+     * needs this time to learn who owns which routes. Otherwise a tenant could take someone else's route by announcing
+     * first.
      *
-     * <p>The wait normally ends early once all backends have announced their applications. If the first view had no
-     * backends, the full time applies, because backends may still be joining.
+     * <p>The wait starts with the first cluster view, and normally ends as soon as all backends have announced their
+     * applications. If the first view has no backends, the full wait applies, because backends may still be joining.
      */
     static final Duration LIMITED_WAIT = Duration.ofSeconds(5);
 
@@ -83,10 +85,7 @@ public final class Registry {
     private boolean leasesRestored;
     private boolean viewed;
     private boolean backendsInFirstView;
-    /**
-     * Tenants get no routes for a short time after startup. This is when that wait ends, or empty if they are not
-     * waiting.
-     */
+    /** The end of the startup period during which tenants get no routes. Empty outside that period. */
     private Optional<Uptime> limitedWaitEnd = Optional.empty();
 
     /** @param applicationHeapBytes the heap budget for announced applications */
@@ -167,8 +166,8 @@ public final class Registry {
     /**
      * The result of applying a cluster view.
      *
-     * @param changed whether the desired state or the problems may have changed
-     * @param members the joins, leaves and suspicions, in that order
+     * @param changed whether the proxy configuration or the problem list may need updating
+     * @param members the membership changes: first joins, then departures, then suspected failures
      */
     public record ViewOutcome(boolean changed, List<MemberChange> members) {}
 
@@ -177,8 +176,8 @@ public final class Registry {
         boolean firstView = !viewed;
         viewed = true;
         Uptime now = now().uptime();
-        // At startup, make tenants wait for their routes until it is clear who owns which route. Skip the wait if state
-        // was restored from the previous run, because that state shows the owners.
+        // At startup, delay the tenants' routes until route ownership is clear. No delay is needed if ownership was
+        // restored from disk.
         if (firstView && !leasesRestored && sources().away().isEmpty()) {
             limitedWaitEnd = Optional.of(now.plus(LIMITED_WAIT));
             backendsInFirstView = view.members().stream().anyMatch(member -> member.role() == Role.BACKEND);
@@ -190,10 +189,10 @@ public final class Registry {
     }
 
     /**
-     * Applies a member's announcement. It is ignored if the member is unknown or has already sent a newer announcement.
+     * Applies a member's announcement, unless the member is unknown or the announcement is outdated.
      *
-     * @param facts the facts verified from the member's connection; applications that exceed its rights are rejected
-     *     and reported
+     * @param facts the member's verified address and permissions. Applications that exceed these permissions are
+     *     rejected and reported
      */
     public boolean announced(Member member, Announcement announcement, MemberFacts facts) {
         MemberSource known = sources().find(member);
@@ -207,11 +206,11 @@ public final class Registry {
     }
 
     /**
-     * Adds this load balancer to the known members, so that it can serve the applications on its own machine before it
-     * has joined the cluster.
+     * Registers this load balancer as a member, so that its local applications can be served before it joins the
+     * cluster.
      *
-     * @param ports the internal ports through which it serves local files and Unix sockets. Containers and backends
-     *     with join tokens may not use them as endpoints
+     * @param ports the internal ports for serving local files and Unix sockets. Neither containers nor tenants may
+     *     announce these ports as endpoints
      */
     public boolean self(Member self, Set<Integer> ports) {
         return update(sources().withSelf(self))
@@ -219,10 +218,10 @@ public final class Registry {
     }
 
     /**
-     * Reports how a member's application is routed, or what would happen if the member added or removed it. Returns
-     * empty if the member has not sent an announcement yet.
+     * Reports how a member's application is routed. The inquiry can also ask for the effect of adding or removing the
+     * application. Returns empty if the member has not sent an announcement yet.
      *
-     * @param isOpen tests whether the listener of a port is bound
+     * @param isOpen tests whether the proxy is listening on a port
      */
     public Optional<Placement> placement(Member member, Inquiry inquiry, Predicate<ListenPort> isOpen) {
         MemberSource known = sources().find(member);
@@ -251,11 +250,11 @@ public final class Registry {
     }
 
     /**
-     * Prepares to unblock the routes of an application that {@code member} is removing. Routes that had protective
-     * filters would otherwise keep answering 503. Pass the result to {@link #mergeClosedPaths} to apply it.
+     * Computes which routes to unblock when a member deliberately removes an application. When an application
+     * disappears, its protected routes answer 503 until they are unblocked.
      *
      * @param application the application, or a placeholder with its name; see {@link Inquiry.Question#REOPENING}
-     * @return the changes to apply, or empty if the member has not sent an announcement yet
+     * @return the changes to pass to {@link #mergeClosedPaths}, or empty if the member has not sent an announcement yet
      */
     public Optional<List<ClosedPath>> removals(Member member, Application application) {
         MemberSource known = sources().find(member);
@@ -275,8 +274,9 @@ public final class Registry {
                         name -> byName && applications.waitsForRemoval(name),
                         clock.instant()));
         if (!byName) {
-            // This backend is removing only its own endpoint, not the whole application. Do not unblock someone else's
-            // routes, or routes that a temporarily absent backend may come back to.
+            // The backend is removing only its own endpoint, not the whole application. A route must stay blocked in
+            // two cases: the route was announced with permissions other than this backend's, or another backend of the
+            // application is temporarily absent.
             removals.removeIf(entry -> !entry.rights().equals(rights)
                     || Optional.ofNullable(applications.applications().get(entry.name()))
                             .filter(shared -> !shared.retained().isEmpty())
@@ -286,17 +286,19 @@ public final class Registry {
     }
 
     /**
-     * Updates which routes are blocked while their application is gone. The {@code entries} come from disk, from
-     * another load balancer, or from {@link #removals}. If one conflicts with a stored record, the newer record wins.
+     * Merges entries into the list of blocked routes, which protects the routes of missing applications. If two entries
+     * conflict, the newer entry wins.
+     *
+     * @param entries entries from disk, from another load balancer, or from {@link #removals}
      */
     public boolean mergeClosedPaths(List<ClosedPath> entries) {
         return record(currentPlanner().merge(entries));
     }
 
     /**
-     * Rebuilds the list of routes to block from the {@code backends} saved on disk, without restoring their endpoints.
-     * This is needed after upgrading from a release that did not save that list. Call it after {@link #policy} and
-     * before the first announcement.
+     * Rebuilds the list of blocked routes from the saved {@code backends}, without restoring any endpoints. This is
+     * needed after an upgrade, because older releases did not save the list. Call it after {@link #policy} and before
+     * the first announcement.
      */
     public void closePathsOf(List<SavedBackend> backends) {
         backends.forEach(currentPlanner().intake()::closePathsOf);
@@ -304,16 +306,16 @@ public final class Registry {
     }
 
     /**
-     * Returns the routes that must answer 503 whenever their application is gone, so that its filters cannot be
-     * bypassed. The result is saved to disk and announced to parent load balancers.
+     * Returns the routes to block when a protected application is gone. A blocked route answers 503, so requests cannot
+     * fall through to an unprotected application. The list is saved to disk and announced to parent load balancers.
      */
     public List<ClosedPath> closedPaths() {
         return applications().closed().all();
     }
 
     /**
-     * Returns the {@code ClosedPath} records to send to other load balancers. Omits the records that they can derive
-     * from the current cluster members.
+     * Returns the protected paths to share with other load balancers. Paths that current members announce are omitted,
+     * because the peers already know them.
      */
     public List<ClosedPath> closedPathsToShare() {
         return applications().closed().toShare();
@@ -325,8 +327,8 @@ public final class Registry {
     }
 
     /**
-     * {@linkplain Application#closed Blocks} the routes of static backends whose configuration cannot be read, so that
-     * their requests do not reach another application. Replaces the previous list.
+     * Sets the list of static backends with an invalid configuration. Their routes are blocked, so that requests cannot
+     * fall through to another application. See {@link Application#closed}.
      */
     public boolean unreadableStaticApplications(List<Application> closed) {
         Source.Configuration before = sources().configuration();
@@ -347,9 +349,9 @@ public final class Registry {
     }
 
     /**
-     * Restores the leased applications of a previous run. Must be called before the first cluster view. Tenants
-     * normally wait for their routes after startup. Restored leases already show who owns the routes, so that wait is
-     * skipped.
+     * Restores the leased applications of a previous run. Must be called before the first cluster view.
+     *
+     * <p>The restored leases show who owns which routes, so tenants get their routes without the usual startup delay.
      */
     public void restoreLeased(List<LeasedEndpoint> applications) {
         applications.forEach(this::leased);
@@ -366,11 +368,11 @@ public final class Registry {
     }
 
     /**
-     * Removes all endpoints that were announced with a credential that is no longer valid, and rejects such
-     * announcements from now on. Routes that had protective filters stay blocked; see {@link ClosedPaths}.
+     * Removes all endpoints whose credential is no longer valid, and rejects that credential from now on. Protected
+     * routes stay blocked; see {@link ClosedPaths}. Call this whenever the set of valid credentials changes.
      *
-     * @param check tests whether a credential is valid. Call this method again whenever its results change
-     * @return the addresses of the removed endpoints, except those that someone else still announces
+     * @param check tests whether a credential is valid
+     * @return the endpoint addresses that are no longer in use
      */
     public Set<InetSocketAddress> admitOnly(Predicate<MemberFacts> check) {
         admitted = check;
@@ -385,8 +387,8 @@ public final class Registry {
     }
 
     /**
-     * Sets the domains of all valid tenant tokens. A tenant does not get a host that another tenant's token covers more
-     * specifically.
+     * Sets the domains that are currently granted to tenants. If several domains cover a host, the most specific domain
+     * determines who may use it.
      */
     public boolean tokenDomains(Set<String> domains) {
         return update(planner.policy().with(new TokenDomains(domains)));
@@ -408,8 +410,8 @@ public final class Registry {
     }
 
     /**
-     * Replaces the operator's policy and revalidates the applications that it may affect. The retention settings keep
-     * their startup values, and forbidden endpoints stay forbidden.
+     * Replaces the operator's policy and revalidates the affected applications. The new policy cannot change the
+     * retention settings or allow a previously forbidden endpoint.
      */
     public boolean policy(RegistryPolicy next) {
         return update(planner.policy().with(next));
@@ -433,16 +435,16 @@ public final class Registry {
     }
 
     /**
-     * Restores the backends saved by a previous run. Must be called before the first cluster view. Their applications
-     * are served until the cluster provides newer information.
+     * Restores the backends saved by a previous run, and serves their applications until the cluster provides newer
+     * information. Must be called before the first cluster view.
      */
     public void restore(List<SavedBackend> backends) {
         addAway(backends, false);
     }
 
     /**
-     * Returns the backends that have left the cluster but whose endpoints still get requests. A newly joined load
-     * balancer must be told about them, because it cannot discover them itself.
+     * Returns the backends that have left the cluster but still get requests. The list is sent to new load balancers,
+     * which have no other way to learn of these backends.
      */
     public List<SavedBackend> awayInUse() {
         if (sources().away().isEmpty()) {
@@ -456,18 +458,17 @@ public final class Registry {
         return sources().away().stream()
                 .filter(known -> inUse.contains(known.handle()))
                 .flatMap(known -> known.saved(now).stream())
-                // Leave out backends that are configured for a tunnel, even if we reach them directly. Our own network
-                // path to them is known to be private, but another load balancer's direct connection might cross the
-                // Internet.
+                // Skip backends that are configured to use a tunnel. Even if our direct connection to such a backend is
+                // private, another load balancer's connection might cross the Internet.
                 .filter(saved -> saved.announcement().tunnel() == TunnelMode.OFF)
                 .map(Registry::forOtherHosts)
                 .toList();
     }
 
     /**
-     * Prepares a backend's record for sending to other load balancers. If the backend connected to us over loopback,
-     * that address is removed. A peer would otherwise take the backend for a local process, and let it announce the
-     * peer's own loopback ports.
+     * Prepares a backend's record for sending to another load balancer. If the backend connected from a loopback
+     * address, that address is removed. Otherwise the recipient would treat the backend as local and let it expose the
+     * recipient's loopback ports.
      */
     private static SavedBackend forOtherHosts(SavedBackend saved) {
         boolean onlyHere =
@@ -480,19 +481,20 @@ public final class Registry {
     }
 
     /**
-     * Adds the absent backends that another load balancer has reported; see {@link #awayInUse}. Backends that are
-     * already known here are skipped.
+     * Imports absent backends from a peer that is still sending traffic to them; see {@link #awayInUse}. Known backends
+     * are skipped.
      */
     public boolean adopt(List<SavedBackend> backends) {
-        // Count each backend's retention period from when it was last seen, not from now. Otherwise, load balancers
-        // could keep a dead backend forever by sending it back and forth.
+        // Do not restart the backends' expiry timers. If we did, two load balancers could keep a dead backend alive
+        // forever by passing it back and forth.
         return addAway(backends, true);
     }
 
     /**
-     * Adds backends that are not in the cluster now, so that their applications are served for a limited time.
+     * Adds backends that are currently missing from the cluster. Their applications are served until a retention period
+     * ends.
      *
-     * @param sinceLastSeen whether that time counts from when a backend was last seen, rather than from now
+     * @param sinceLastSeen true if the period starts when the backend was last seen, false if it starts now
      */
     private boolean addAway(List<SavedBackend> backends, boolean sinceLastSeen) {
         Moment now = now();
@@ -512,8 +514,8 @@ public final class Registry {
         Moment now = plan().time();
         return sources()
                 .members()
-                // Tenants' routes are withheld for a while after startup. Do not save tenants' backends during that
-                // time, or the next run would immediately serve routes that were never granted.
+                // After startup, tenants must wait before they get routes. Do not save their backends during the wait.
+                // After a restart, the saved routes would be served without ever having been granted.
                 .filter(known -> known.isTrusted() || limitedWaitEnd.isEmpty())
                 .sorted(Comparator.comparingInt(this::turnInNextRun))
                 .flatMap(known -> known.saved(now).stream())
@@ -521,9 +523,8 @@ public final class Registry {
     }
 
     /**
-     * Returns a member's position in the order in which backends are restored after a restart. The first tenant to
-     * request a route gets it. To preserve the current assignment, tenants that got all their routes are restored
-     * before other tenants.
+     * Returns the sort key for restoring a backend after a restart; lower keys come first. A route goes to the first
+     * tenant that requests it. To preserve route ownership, tenants with rejected routes are restored last.
      */
     private int turnInNextRun(MemberSource known) {
         if (known.isTrusted()) {
@@ -563,13 +564,16 @@ public final class Registry {
         if (!reachability.checked(endpoint, reachable, now().uptime())) {
             return false;
         }
-        // Invalidate the plan even if no application currently uses this endpoint. Previews start from the plan, and a
-        // previewed change may bring the endpoint back into use.
+        // Invalidate the cached plan even if the endpoint is unused. Previews are based on this plan, and a previewed
+        // change might use the endpoint.
         plan = null;
         return currentPlanner().applications().setUnreachable(reachability.unreachable());
     }
 
-    /** Returns the names used for members in the spec, by member ID. Absent members are included. */
+    /**
+     * Maps each member's ID to its handle, which is the member's name in the proxy configuration. Absent members are
+     * included.
+     */
     public Map<String, String> handles() {
         return sources()
                 .members()
@@ -669,8 +673,8 @@ public final class Registry {
     }
 
     /**
-     * Discards the cached plan if {@code changed} is true, and returns {@code changed}. Also notifies the listener if
-     * the list of routes to block may have changed.
+     * Finishes an update. Discards the cached plan if anything changed, and notifies the listener if the blocked routes
+     * may have changed. Returns its argument.
      */
     private boolean record(boolean changed) {
         if (changed) {

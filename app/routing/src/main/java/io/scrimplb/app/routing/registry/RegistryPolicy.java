@@ -16,10 +16,9 @@ import java.util.Set;
 /**
  * All operator settings that affect the registry.
  *
- * <p>Application settings are read from {@link ClaimPolicy#defaults}. Putting them only in {@code shared} has no
- * effect.
+ * <p>The registry reads application settings from {@link ClaimPolicy#defaults}, not from {@code shared}.
  *
- * @param forbiddenEndpoints addresses that members must not announce, such as this load balancer's admin address; a
+ * @param forbiddenEndpoints addresses that members must not announce, such as this load balancer's admin address. A
  *     wildcard matches every address of this host
  * @param shared the operators' overrides for endpoints, members and maintenance
  */
@@ -65,13 +64,13 @@ public record RegistryPolicy(
     }
 
     /**
-     * How long applications and backends are kept after they have left.
+     * How long applications and backends are remembered after they leave.
      *
-     * @param rememberFor how long an application keeps its routes after losing all endpoints. Clients get 503 instead
-     *     of 404 during this time. An absent backend is also kept this long after it becomes unreachable
-     * @param away how long a backend's endpoints stay in use after it leaves unexpectedly. This applies only while they
-     *     are reachable and no other source offers the application
-     * @param restart used instead of {@code away} if the backend announced its shutdown; long enough for a restart
+     * @param rememberFor how long an application without endpoints keeps its routes, so that clients get 503 instead of
+     *     404. Also, how long a departed backend is kept once it is unreachable
+     * @param away how long to keep using a backend that left unexpectedly, provided that it stays reachable and has no
+     *     replacement
+     * @param restart how long to keep a backend that announced its shutdown; long enough for a restart
      */
     public record Retention(Duration rememberFor, Duration away, Duration restart) {
         public static Retention defaults() {
@@ -108,7 +107,9 @@ public record RegistryPolicy(
             logins = List.copyOf(logins);
         }
 
-        /** Returns the identity headers of all logins, and the proxies that are allowed to send identity headers. */
+        /**
+         * Returns the identity headers of all configured logins, together with the proxies that may send these headers.
+         */
         IdentitySpec identity() {
             return new IdentitySpec(
                     logins.stream()

@@ -189,8 +189,8 @@ public enum RegistryProblem implements ProblemCode {
             "No version is allowed to receive requests, so clients get 503: {state}.",
             "Start a version that is allowed to receive requests, or promote one.")),
 
-    // Problems with protective filters, such as passwords. An endpoint that lacks them is reported in two parts: a
-    // PROTECTED_UNTIL_* code gives the remedy, and one of the three codes after those gives the cause.
+    // Problems with protective filters, such as passwords. An unprotected endpoint is reported with two codes: a remedy
+    // (PROTECTED_UNTIL_*) and a cause (PROTECTION_DIFFERS or CONTAINER_*_OLDER).
     PROTECTED_UNTIL_PROMOTED(leftOut("", "To apply this version's filters, run 'scrimp promote {name} {version}'.")),
     PROTECTED_UNTIL_REMOVED(leftOut("", "If the protected backends are gone for good, run 'scrimp remove {name}'.")),
     PROTECTION_DIFFERS(leftOut(
@@ -359,8 +359,7 @@ public enum RegistryProblem implements ProblemCode {
      * The reason why an application is denied a route. All routes that are denied for the same reason are reported as
      * one problem.
      *
-     * @param details the values for the placeholders in the problem's texts, except for the list of routes, which
-     *     {@code toProblem} adds
+     * @param details the arguments for the problem's message template, not including the list of routes
      */
     record Obstacle(RegistryProblem code, List<Object> details) {
         Problem toProblem(String application, String routes) {
@@ -414,8 +413,7 @@ public enum RegistryProblem implements ProblemCode {
     }
 
     /**
-     * Defines a warning that an application's routes are blocked. Its message is empty, because the problem attached as
-     * its cause supplies the text.
+     * Defines a warning that an application's routes are blocked. The message text comes from the underlying cause.
      *
      * @param remedy the first words of the hint
      */

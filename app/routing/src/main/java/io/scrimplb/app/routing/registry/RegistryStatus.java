@@ -10,11 +10,11 @@ import java.util.Set;
 /**
  * A snapshot of the registry for status reporting.
  *
- * @param members sorted by handle; absent members are included while their endpoints are needed
- * @param applications sorted by name
- * @param leases the applications announced without a backend process, sorted by ID
- * @param problems the problems, ordered by the object that they concern
- * @param ownSettings each application's own settings by name; applications without settings are omitted
+ * @param members the members, sorted by handle. Includes departed members whose endpoints are still needed
+ * @param applications the applications, sorted by name
+ * @param leases the servers registered without a backend process, sorted by ID
+ * @param problems the problems, sorted by subject
+ * @param ownSettings the settings that applications define themselves, keyed by application name
  */
 public record RegistryStatus(
         List<MemberStatus> members,
@@ -46,14 +46,17 @@ public record RegistryStatus(
                 .anyMatch(application -> !application.endpoints().isEmpty());
     }
 
-    /** Returns whether any application has an endpoint that does not come from a static backend. */
+    /** Returns whether any endpoint was announced, as opposed to statically configured. */
     public boolean hasAnnouncedEndpoints() {
         return applications.stream()
                 .flatMap(application -> application.endpoints().stream())
                 .anyMatch(endpoint -> !endpoint.member().equals(EndpointSpec.STATIC_MEMBER));
     }
 
-    /** Returns whether there are announced endpoints and all of them belong to the given members. */
+    /**
+     * Returns whether the given members are the only ones that announce endpoints. Returns false if no endpoints are
+     * announced at all.
+     */
     public boolean isOnlyAnnouncedBy(Set<String> memberIds) {
         Set<String> handles = new HashSet<>(Set.of(EndpointSpec.STATIC_MEMBER));
         members.stream().filter(one -> memberIds.contains(one.id())).forEach(one -> handles.add(one.handle()));
@@ -79,8 +82,8 @@ public record RegistryStatus(
     }
 
     /**
-     * Returns whether this load balancer appears to be cut off from its backends: at least one member is absent, and no
-     * announced endpoint is left.
+     * Returns whether this load balancer appears to be cut off from its backends. This is assumed when a member has
+     * gone missing and no announced endpoints remain.
      */
     public boolean isCutOff() {
         return !hasAnnouncedEndpoints()

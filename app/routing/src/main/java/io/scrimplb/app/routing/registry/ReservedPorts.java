@@ -29,9 +29,10 @@ record ReservedPorts(ClaimTable claims, RegistryPolicy policy) {
     }
 
     /**
-     * Returns why a tenant may not serve HTTPS on the port of {@code claim}, or empty if it may. With HTTP/3, an HTTPS
-     * listener also takes the UDP port with the same number. A tenant must not take that port from a UDP application
-     * with a better right to it, such as one of the operator's.
+     * Checks whether a tenant's HTTPS route conflicts with a UDP application. With HTTP/3, an HTTPS listener uses its
+     * port number for both TCP and UDP. The route is refused if a higher-priority application needs the UDP port.
+     *
+     * @return the reason for the refusal, or empty if the route is allowed
      */
     Optional<Obstacle> refusal(RouteClaim claim) {
         if (!tls().http3()

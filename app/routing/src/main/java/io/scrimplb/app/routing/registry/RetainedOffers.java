@@ -11,23 +11,23 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * An application's endpoints on backends that have left the cluster. Immutable.
+ * Keeps an application's endpoints after their backends have left the cluster. Immutable.
  *
- * <p>When a backend process dies, restarts or loses its network, the application behind it is probably still running.
- * Its endpoints therefore keep getting requests until another backend replaces it. A canary, or a version waiting for
- * its rollout, is not a replacement.
+ * <p>An application usually keeps running when the Scrimp backend process crashes, restarts or loses contact. Its
+ * endpoints therefore stay in use until another backend replaces them. Canaries and standby versions do not count as
+ * replacements.
  *
- * @param all what each backend last announced, oldest first
- * @param needed the same as {@code all} until a replacement has taken over, and then empty
+ * @param all the last announcement of each departed backend, oldest first
+ * @param needed equal to {@code all} until a replacement takes over, and empty afterwards
  * @param inUse the reachable subset of {@code needed}
- * @param end when these endpoints will stop getting requests; empty until a replacement appears
+ * @param end when the endpoints will stop getting requests; empty until a replacement appears
  */
 record RetainedOffers(List<Offer> all, List<Offer> needed, List<Offer> inUse, Optional<Uptime> end) {
     static final RetainedOffers NONE = new RetainedOffers(List.of(), List.of(), List.of(), Optional.empty());
 
     /**
-     * How long the endpoints of absent backends keep receiving requests after a replacement has appeared. When several
-     * backends reconnect after an outage, this keeps the first one from getting the entire load.
+     * How long the endpoints of absent backends keep receiving requests after a replacement has appeared. Without this
+     * overlap, the first backend to reconnect after an outage would get the entire load.
      */
     static final Duration OVERLAP = Duration.ofSeconds(3);
 
@@ -49,7 +49,7 @@ record RetainedOffers(List<Offer> all, List<Offer> needed, List<Offer> inUse, Op
         return new RetainedOffers(next.subList(next.size() > MAX_OFFERS ? 1 : 0, next.size()), needed, inUse, end);
     }
 
-    /** Removes the matching offers. Call {@link #settled} afterwards. */
+    /** Returns a copy without the departed backends that match {@code removed}. Call {@link #settled} afterwards. */
     RetainedOffers without(Predicate<Offer> removed) {
         return isEmpty()
                 ? this
@@ -65,11 +65,11 @@ record RetainedOffers(List<Offer> all, List<Offer> needed, List<Offer> inUse, Op
     }
 
     /**
-     * Decides which departed backends to remember, and which of them should still get requests.
+     * Decides which departed backends are remembered, and which of them still get requests.
      *
      * @param present the application's backends that are still in the cluster
-     * @param heldBack tests whether one of those is unfit as a replacement, for example because it is only a canary or
-     *     has different filters
+     * @param heldBack tests whether a backend in {@code present} is unsuitable as a replacement. Examples are canaries
+     *     and backends with different filters
      */
     RetainedOffers settled(
             List<Offer> present, Predicate<Offer> heldBack, Set<InetSocketAddress> unreachable, Uptime now) {
@@ -79,9 +79,9 @@ record RetainedOffers(List<Offer> all, List<Offer> needed, List<Offer> inUse, Op
         List<Offer> successors = present.stream().filter(heldBack.negate()).toList();
         Set<InetSocketAddress> known = new HashSet<>();
         present.forEach(offer -> known.addAll(offer.endpoints()));
-        // Forget a departed backend if a current member announces the same address. Also forget it if someone with
-        // different token rights has taken over the application. Its old routes could otherwise send them requests for
-        // domains that their token does not allow.
+        // Forget a departed backend if a current member has taken over its address. Also forget it if its successor has
+        // different token rights. Keeping the old routes could send the successor requests that its token does not
+        // allow.
         List<Offer> valid = all.stream()
                 .filter(offer -> Collections.disjoint(known, offer.endpoints())
                         && present.stream().allMatch(other -> offer.routes().isAllowedBy(other.rights()))

@@ -18,19 +18,17 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Lists the applications and endpoints that must not take over when an application with protective filters stops.
- * Immutable.
+ * Lists the applications and endpoints that must not take over when a protected application stops. Immutable.
  *
- * <p>Suppose two applications request {@code /admin}, and the one that has it requires a password. If it stops, the
- * route is blocked (see {@link ClosedPath}) until a replacement is deployed. The second application must not be
- * mistaken for that replacement, because it would serve the route without the password. It is therefore listed here in
- * advance, and the list survives restarts.
+ * <p>Suppose that application A serves {@code /admin} with a password, and application B requests the same route
+ * without one. If A stops, the route is blocked until A's replacement is deployed; see {@link ClosedPath}. Listing B
+ * here ensures that B is not mistaken for the replacement. The list survives restarts.
  *
- * @param waiting the excluded competitors: other applications that request one of the routes, and this application's
- *     own endpoints that have conflicting filters or belong to another tenant
- * @param earlier names of other tenants' applications that had one of the routes first, and therefore keep it
- * @param containers the filters and age of each tenant's newest container, keyed by {@link Claims#tenant}. Older
- *     containers with different filters are excluded without being listed
+ * @param waiting the excluded competitors, such as B. An endpoint of A is listed too if it has conflicting filters or a
+ *     different tenant
+ * @param earlier other tenants' applications that claimed a route before A, and may keep it
+ * @param containers describes the newest container of each {@linkplain Claims#tenant tenant}. Older containers with
+ *     different filters are always excluded
  */
 public record Rivals(
         @JsonInclude(NON_DEFAULT) List<Rival> waiting,
@@ -38,26 +36,29 @@ public record Rivals(
         @JsonInclude(NON_DEFAULT) Map<String, ContainerProtection> containers) {
     public static final Rivals NONE = new Rivals(List.of(), List.of(), Map.of());
 
-    /** Maximum length of {@code waiting} and of {@code earlier}. Further competitors are not recorded. */
+    /**
+     * Maximum size of each of the two lists of competitors, {@code waiting} and {@code earlier}. Further competitors
+     * are not recorded.
+     */
     static final int MAX_LISTED = 20;
 
     /**
-     * Maximum number of endpoints with the same definition that are listed in {@code waiting}. Without this limit, the
-     * replicas of one service could fill the list and leave no room for other competitors.
+     * Maximum number of identically configured endpoints in the exclusion list ({@code waiting}). The limit keeps the
+     * replicas of one service from filling the whole list.
      */
     private static final int MAX_MARKS_PER_DEFINITION = 4;
 
     /**
-     * Another application, or a conflicting endpoint of the same application, that must not take over the routes in an
-     * outage.
+     * A competitor that must not take over a protected application's routes during an outage. The competitor is either
+     * another application or a conflicting endpoint of the same application.
      */
     public sealed interface Rival extends Comparable<Rival> {
-        /** Returns the form in which the rival is saved and sent to other load balancers. */
+        /** Serializes this object for storage on disk and for replication. */
         String text();
 
         /**
-         * Parses the result of {@link #text}, which is either the slash-separated description of an endpoint or just an
-         * application name.
+         * Parses the output of {@link #text}. The text is either an application name, or an endpoint's fields separated
+         * by slashes.
          */
         static Rival parse(String text) {
             Matcher parts = Mark.TEXT.matcher(text);
@@ -83,16 +84,17 @@ public record Rivals(
     }
 
     /**
-     * Identifies an endpoint that gets no requests because it has the wrong filters or belongs to another tenant.
+     * Identifies an excluded endpoint. An endpoint is excluded if it belongs to another tenant, or if its filters
+     * conflict with the active endpoint's filters.
      *
-     * <p>An exclusion for filters ends once they turn out to be intended: either the active endpoint switches to the
-     * same definition, or an operator promotes the excluded version.
+     * <p>A filter conflict ends when the active endpoint adopts the excluded definition, or when an operator promotes
+     * the excluded version.
      *
-     * @param definition the {@link Offer#definitionHash} of the excluded endpoint
-     * @param endpoints the {@link Offer#endpointsHash} of the excluded endpoint
-     * @param inForce the {@link Offer#endpointsHash} of the endpoint that was active at the time. Empty if the excluded
-     *     endpoint belongs to another tenant
-     * @param decidedAt the value of {@link RolloutState#decidedAt} at the time of the exclusion
+     * @param definition the excluded endpoint's {@link Offer#definitionHash}
+     * @param endpoints the excluded endpoint's {@link Offer#endpointsHash}
+     * @param inForce the active endpoint's {@code endpointsHash} when the exclusion began; empty unless the reason is a
+     *     filter conflict
+     * @param decidedAt the value of {@link RolloutState#decidedAt} when the exclusion began
      */
     private record Mark(String definition, String endpoints, String inForce, long decidedAt, String source)
             implements Rival {
@@ -143,8 +145,8 @@ public record Rivals(
     }
 
     /**
-     * Returns a copy that also has the {@code containers} of {@code other}. If both have a record for the same tenant,
-     * the more recent one wins.
+     * Returns a copy that also includes what {@code other} knows about containers. If both have information for the
+     * same tenant, the newer information wins.
      */
     Rivals withContainersOf(Rivals other) {
         return and(new Rivals(List.of(), List.of(), other.containers));
@@ -164,9 +166,10 @@ public record Rivals(
     }
 
     /**
-     * If the container behind {@code entry} has been superseded by one with different filters, returns the newer
-     * container's filters and creation time. Otherwise returns empty. Only containers of the same tenant or operator
-     * are compared.
+     * Checks whether an endpoint's container is outdated. It is outdated if the same owner has a newer container with
+     * different filters.
+     *
+     * @return the newer container's filters and creation time, or empty if there is none
      */
     Optional<ContainerProtection> newerThan(Offer entry) {
         Offer.Container container = entry.terms().container();
@@ -203,11 +206,11 @@ public record Rivals(
     }
 
     /**
-     * Returns a copy that excludes the endpoint {@code rival} because its filters differ from the application's.
+     * Returns a copy that excludes an endpoint for having the wrong filters.
      *
-     * @param inForce the endpoint whose filters the application uses
-     * @param decidedAt the time of the operator's latest rollout decision. Promoting the endpoint's version after that
-     *     time ends the exclusion
+     * @param rival the endpoint to exclude
+     * @param inForce the endpoint whose filters are in effect
+     * @param decidedAt when the operator last made a rollout decision. Only a later promotion can lift the exclusion
      */
     Rivals withWaiting(Offer rival, Offer inForce, long decidedAt) {
         boolean hasRoom = marksOf(rival).count() < MAX_MARKS_PER_DEFINITION;
@@ -220,9 +223,8 @@ public record Rivals(
     }
 
     /**
-     * Returns whether all endpoints of {@code offer} are excluded, because they have the wrong filters or belong to
-     * another tenant. They are recognized by their routes and settings, so moving to another address, version or
-     * backend does not help.
+     * Returns whether all endpoints of {@code offer} are excluded from traffic. Exclusions are matched by routes and
+     * settings. An endpoint therefore stays excluded even if its address, version or backend changes.
      */
     boolean keepsOut(Offer offer) {
         return !isEmpty()
@@ -237,8 +239,8 @@ public record Rivals(
     }
 
     /**
-     * Returns the rollout timestamp ({@link RolloutState#decidedAt}) at which the endpoint {@code entry} was excluded,
-     * or empty if it is not excluded. Only a later decision, such as a promotion, can admit it again.
+     * Returns the value that {@link RolloutState#decidedAt} had when the endpoint was excluded. Only a later decision,
+     * such as a promotion, can readmit the endpoint. Returns empty if the endpoint is not excluded.
      */
     OptionalLong leftOutAfter(Offer entry) {
         Optional<ContainerProtection> newer = newerThan(entry);
@@ -251,8 +253,8 @@ public record Rivals(
     }
 
     /**
-     * Returns a copy that readmits excluded endpoints whose version an operator has since approved, for example with
-     * {@code scrimp promote}. Approving a version also approves its filters. Another tenant's endpoints stay excluded.
+     * Returns a copy that readmits the endpoints of approved versions. An operator approves a version with a command
+     * such as {@code scrimp promote}. Other tenants' endpoints are never readmitted.
      *
      * @param entries the application's endpoints
      */
@@ -272,8 +274,9 @@ public record Rivals(
     }
 
     /**
-     * Returns whether {@code offer} is a deliberate switch to filters that were rejected earlier. For example, endpoint
-     * B was excluded because its filters differed from A's, and now A itself announces B's definition.
+     * Returns whether the active endpoint now announces a definition that was previously rejected. Suppose that
+     * endpoint B was excluded for having different filters than the active endpoint A. If A then switches to B's
+     * filters, the change is evidently intended.
      */
     private boolean isAdoptedBy(Offer offer) {
         return !offer.endpoints().isEmpty()
@@ -281,11 +284,12 @@ public record Rivals(
     }
 
     /**
-     * Returns a copy without obsolete exclusions. An endpoint's exclusion is obsolete in two cases:
+     * Returns a copy without obsolete exclusions. Suppose that endpoint B was excluded for differing from the active
+     * endpoint A. The exclusion becomes obsolete in two cases:
      *
      * <ul>
-     * <li>The active endpoint has {@linkplain #isAdoptedBy switched} to the same routes and settings.
-     * <li>The excluded endpoint has been reconfigured, and no other endpoint has its old definition.
+     * <li>A has {@linkplain #isAdoptedBy adopted} B's routes and settings.
+     * <li>B has been reconfigured, and no endpoint still uses B's old definition.
      * </ul>
      *
      * @param offers the application's current endpoints

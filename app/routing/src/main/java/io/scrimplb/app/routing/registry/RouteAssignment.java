@@ -25,17 +25,16 @@ import java.util.function.BinaryOperator;
 import java.util.stream.Stream;
 
 /**
- * Assigns hosts and paths to applications. If several claims compete for a route, the claim with the highest priority
- * wins.
+ * Assigns hosts and paths to applications, resolving conflicts by priority.
  *
- * <p>A host belongs to the tenants whose tokens match it most specifically. Other tenants get no route on that host,
- * even on a different path or port, because browsers would send them the host's cookies.
+ * <p>Among tenants, a host belongs to whoever has the most specific token. Other tenants cannot use any path or port on
+ * that host, because they would receive the host's cookies.
  *
- * <p>The operator never loses a claim to a tenant. If the operator serves {@code shop.example.com}, a tenant with a
- * token for {@code *.example.com} cannot even claim {@code shop.example.com/login}.
+ * <p>The operator outranks tenants. If the operator serves {@code shop.example.com}, a tenant with a token for {@code
+ * *.example.com} cannot even use {@code shop.example.com/login}.
  *
- * <p>An operator's wildcard does not reserve the hosts below it. If the operator serves {@code *.example.com}, a tenant
- * with a token for {@code shop.example.com} still gets that host.
+ * <p>However, an operator's wildcard does not reserve subdomains. If the operator serves {@code *.example.com}, a
+ * tenant with a token for {@code shop.example.com} still gets that host.
  */
 final class RouteAssignment {
     /**
@@ -45,7 +44,7 @@ final class RouteAssignment {
     static final String CLOSED = "scrimp:closed";
 
     /**
-     * The name of the upstream that rejects connections on all blocked TLS passthrough routes; see {@link ClosedPaths}.
+     * Blocked TLS passthrough routes point to this upstream, which rejects every connection. See {@link ClosedPaths}.
      */
     static final String CLOSED_TLS = "scrimp:closed-tls";
 
@@ -62,11 +61,11 @@ final class RouteAssignment {
     private final SortedMap<Integer, List<PassthroughSpec>> passthroughsByPort = new TreeMap<>();
     /** The routes that applications requested but did not get, by application name and reason. */
     private final Map<String, Map<Obstacle, Loss>> losses = new HashMap<>();
-    /** Caches whether each tenant's request for a host is rejected, and why. */
+    /** Caches the reason why a tenant may not use a host. An empty value means that the tenant may use it. */
     private final Map<ClaimOnHost, Optional<Obstacle>> refusals = new HashMap<>();
 
     /**
-     * A sample of each application's blocked routes, for use in warnings. It has the first blocked path on each host.
+     * Examples of blocked routes for use in warnings, by application. Only the first blocked path of each host is kept.
      */
     private final Map<String, List<Route>> closedRoutes = new HashMap<>();
 
@@ -93,8 +92,8 @@ final class RouteAssignment {
     private final Set<String> limitedWildcards = new HashSet<>();
 
     /**
-     * The routes requested on wildcard hosts. They are looked up for many hosts, which is faster in this small map than
-     * in the full table.
+     * The requested routes of each wildcard host. Wildcards are looked up often, so they have their own small map for
+     * speed.
      */
     private final Map<String, List<RouteClaim>> wildcards = new HashMap<>();
 
@@ -120,13 +119,13 @@ final class RouteAssignment {
     }
 
     /**
-     * Computes the assignment for the given claims.
+     * Assigns the requested routes to applications.
      *
      * @param obstacles see {@link ClosedPaths#obstacles}
-     * @param limitedWait whether to withhold tenants' routes. This is done after startup, to give the operator's
-     *     backends time to claim theirs
-     * @param before the previous {@link #routesByPort}. Unchanged route objects are reused, which makes comparisons
-     *     fast
+     * @param limitedWait whether to withhold all routes from tenants. After startup, this lets the operator's backends
+     *     claim their routes first
+     * @param before the routes of the previous assignment, by port. Unchanged route objects are reused, which makes
+     *     comparisons fast
      */
     static RouteAssignment of(
             ClaimTable claims,
@@ -157,7 +156,10 @@ final class RouteAssignment {
         return assignment;
     }
 
-    /** Routes the console's host, and prevents wildcards from serving that host on any port. */
+    /**
+     * Adds the route for the web console. On all other ports, blocks the console's host name so that wildcard routes
+     * cannot match it.
+     */
     private void routeConsole(String host, ClaimPolicy policy) {
         int own = policy.servesConsole() ? policy.defaultListenPort() : -1;
         routesByPort.forEach((port, routes) -> {
@@ -176,7 +178,7 @@ final class RouteAssignment {
         return routesByPort;
     }
 
-    /** Returns the routes of some applications, by application and port. */
+    /** Returns the routes of the given applications, grouped by application and then by port. */
     Map<String, Map<Integer, List<RouteSpec>>> routesOf(Set<String> applications) {
         if (applications.isEmpty()) {
             return Map.of();
@@ -203,7 +205,7 @@ final class RouteAssignment {
         return passthroughsByPort;
     }
 
-    /** Returns a sample route for each host on which the paths of {@code application} are blocked. */
+    /** Returns examples of an application's blocked routes, one per host. */
     List<Route> closedRoutes(String application) {
         return closedRoutes.getOrDefault(application, List.of());
     }
@@ -226,9 +228,9 @@ final class RouteAssignment {
     }
 
     /**
-     * Finds the TLS hosts that get no certificate because the quota for members with join tokens is exhausted.
+     * Finds the hosts that get no certificate because the certificate quota for tenants is exhausted.
      *
-     * @return the application of each such host
+     * @return a map from host to application name
      */
     Map<String, String> withoutCertificate(CertificateQuota quota) {
         Map<String, String> refused = new LinkedHashMap<>();
@@ -242,8 +244,8 @@ final class RouteAssignment {
     }
 
     /**
-     * Maps each host whose TLS is terminated here to the token rights of the tenant that serves it. If the operator
-     * serves any part of the host, the rights are unlimited.
+     * Returns the permissions of each HTTPS host's owner. If the operator serves any path on a host, the operator is
+     * the owner and the permissions are unlimited. TLS passthrough hosts are omitted.
      */
     Map<String, Claims> rightsByHost() {
         Map<String, Claims> rights = new HashMap<>();
@@ -254,10 +256,10 @@ final class RouteAssignment {
     }
 
     /**
-     * Chooses the protocol of each port that only tenants request, ignoring rejected requests.
+     * Chooses a protocol for each port that is used only by tenants. Rejected routes are ignored.
      *
-     * <p>A tenant whose token names the port wins over one whose token allows all ports. If both tokens name it, HTTP
-     * and TLS win over raw TCP, because raw TCP would leave no room for other tenants' domains.
+     * <p>In a conflict, a tenant has priority if its token lists the port explicitly. Among such tenants, HTTP and TLS
+     * have priority over raw TCP, which cannot share a port.
      */
     private void settlePorts() {
         Map<ListenPort, List<RouteClaim>> admitted = new HashMap<>();
@@ -289,7 +291,7 @@ final class RouteAssignment {
 
     private void assign(String host, List<RouteClaim> onHost) {
         RouteClaim first = onHost.get(0);
-        // Fast path: most hosts have a single, uncontested claim.
+        // Fast path: most hosts are requested by only one application.
         if (onHost.size() == 1
                 && refusal(host, first).isEmpty()
                 && claims.port(first).forwards(first.kind(), host)) {
@@ -328,12 +330,11 @@ final class RouteAssignment {
     }
 
     /**
-     * Adds 404 routes so that requests for a host cannot reach a tenant who has no right to it. For example, if {@code
-     * shop.example.com} only has a route for {@code /api}, its other paths would fall through to another tenant's
-     * {@code *.example.com}.
+     * Adds 404 routes that shield a host from other tenants' wildcard routes. Suppose that {@code shop.example.com} has
+     * a route only for {@code /api}. Without the 404 routes, its other paths would go to whoever serves {@code
+     * *.example.com}.
      *
-     * <p>The routes are added on every port that the wildcard uses, because browsers send a host's cookies to all
-     * ports.
+     * <p>Every port of the wildcard is covered, because browsers send a host's cookies to all ports.
      */
     private void blockWildcards(String host, List<RouteClaim> held) {
         if (limitedWildcards.isEmpty()) {
@@ -361,8 +362,8 @@ final class RouteAssignment {
                         && other.paths().contains("/")
                         && claims.port(other).forwards(other.kind(), above)
                         && refusal(above, other).isEmpty()) {
-                    // This wildcard is allowed to serve the host, and it takes all paths. No request on this port can
-                    // fall through to a wider wildcard, so no 404 route is needed.
+                    // This wildcard route legitimately catches every path on the host. Requests cannot reach a broader
+                    // wildcard, so the port needs no 404 route.
                     settled.add(other.port());
                 }
             }
@@ -380,11 +381,11 @@ final class RouteAssignment {
     }
 
     /**
-     * Decides which of the paths requested in {@code claim} are granted on {@code host}, and returns them. Records a
-     * reason for each path that is denied.
+     * Returns the paths that an application is granted on {@code host}. Records a reason for each path that is denied.
      *
-     * @param admitted all valid requests for routes on the host
-     * @param holders the routes of the host that are already assigned, each with its application
+     * @param claim the paths that the application requests
+     * @param admitted the claims of all applications that may use the host
+     * @param holders maps each already assigned route to its application
      */
     private List<String> granted(
             String host, RouteClaim claim, List<RouteClaim> admitted, Map<PortPath, String> holders) {
@@ -407,9 +408,8 @@ final class RouteAssignment {
     }
 
     /**
-     * Removes from {@code paths} those that are reserved for an application with protective filters. For example, when
-     * a password-protected application at {@code /admin} stops, a competitor for that path must not inherit it; see
-     * {@link Rivals}.
+     * Filters out paths that are reserved for a different application. For example, {@code /admin} stays reserved after
+     * its password-protected application stops. See {@link Rivals}.
      */
     private List<String> withoutClosed(String host, RouteClaim claim, List<String> paths, List<RouteClaim> admitted) {
         Set<ClosedPaths.Key> entries = obstacles.get(claim.claimant().application());
@@ -434,8 +434,8 @@ final class RouteAssignment {
     }
 
     /**
-     * Returns the paths of {@code claim} that are not yet assigned to an application in {@code holders}. If all are
-     * free, the result is the same list object as {@code claim.paths()}.
+     * Returns the requested paths that are still unassigned. If all are unassigned, returns {@code claim.paths()}
+     * itself, not a copy.
      */
     private List<String> free(String host, RouteClaim claim, Map<PortPath, String> holders) {
         List<String> free = new ArrayList<>(claim.paths().size());
@@ -478,8 +478,7 @@ final class RouteAssignment {
                         .computeIfAbsent(claim.port(), port -> new ArrayList<>())
                         .add(new PassthroughSpec(Integer.toString(claim.port()), host, application));
             case TCP, UDP -> {
-                // A TCP or UDP application gets a whole port, so it needs no route. PortUsage.wholeHolder assigns the
-                // port.
+                // TCP and UDP applications get a whole port instead of a route. See PortUsage.wholeHolder().
             }
         }
     }
@@ -510,8 +509,9 @@ final class RouteAssignment {
     }
 
     /**
-     * Returns why the application behind {@code claim} may not use {@code host}, or empty if it may. The operator's
-     * applications may use every host except the console's.
+     * Checks whether an application may use a host. The operator's applications may use any host except the console's.
+     *
+     * @return the reason for a refusal, or empty if the host is allowed
      */
     private Optional<Obstacle> refusal(String host, RouteClaim claim) {
         if (console.isPresent() && console.get().equals(host)) {
@@ -562,11 +562,14 @@ final class RouteAssignment {
     }
 
     /**
-     * Returns whether a tenant's {@code claim} on {@code host} loses to {@code other}. Between tenants, the more
-     * specific token wins, so {@code shop.example.com} beats {@code *.example.com}. Against the operator, the tenant's
-     * token must be more specific than {@code above}.
+     * Returns whether a tenant loses {@code host} to a competitor. The more specific domain takes priority, so {@code
+     * shop.example.com} beats {@code *.example.com}.
      *
-     * @param above the host that {@code other} requests, which is either {@code host} or a wildcard that covers it
+     * <p>A tenant is ranked by the domain in its token. The operator is ranked by the host in its route, and wins ties.
+     *
+     * @param claim the tenant's requested routes
+     * @param other the competitor's requested routes
+     * @param above the host or wildcard in the competitor's route
      */
     private static boolean yields(RouteClaim claim, String host, RouteClaim other, String above) {
         Claimant rival = other.claimant();
@@ -579,9 +582,10 @@ final class RouteAssignment {
     }
 
     /**
-     * Explains the special case in which a tenant's application, such as {@code blog@example.com}, loses a route to the
-     * operator's application of the same name, {@code blog}. Returns empty if the winner, {@code holder}, has any other
-     * name.
+     * Explains a name clash between a tenant's application and the operator's, such as {@code blog@example.com} and
+     * {@code blog}. Returns empty if the names do not clash.
+     *
+     * @param holder the application that holds the disputed route
      */
     private static Optional<Obstacle> namesake(RouteClaim claim, String holder) {
         String name = claim.claimant().application();
@@ -606,8 +610,8 @@ final class RouteAssignment {
     }
 
     /**
-     * Reuses a port's unchanged route objects while its route list is being rebuilt. Routes must be requested in host
-     * order.
+     * A port's previous routes, kept so that unchanged route objects can be reused when the list is rebuilt. Lookups
+     * must be made in ascending order of host name.
      */
     private static final class EarlierRoutes {
 

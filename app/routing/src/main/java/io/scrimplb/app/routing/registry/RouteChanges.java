@@ -33,9 +33,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares two specs from a client's point of view: which application serves each URL, and with what protection. The
- * comparison is independent of the registry's rules, so it also detects a longer path that shadows a shorter path, and
- * requests that fall through to a wildcard.
+ * Compares two proxy specs from a client's point of view: which application serves each URL, and with what protection.
+ * The comparison also finds indirect effects. For example, a new route for {@code /api} takes requests away from {@code
+ * /}, and removing a host sends its requests to a wildcard route.
  */
 public final class RouteChanges {
     /** Maximum number of lines to report. Further lines are only counted. */
@@ -72,8 +72,8 @@ public final class RouteChanges {
     /**
      * Describes what clients would notice if the spec {@code next} replaced {@code old}.
      *
-     * @param changed the applications that the user is changing on purpose. Merely taking a route from one of them
-     *     needs no confirmation
+     * @param changed the applications that the user is editing. These applications may lose a route without the user
+     *     being asked to confirm
      */
     static Effects of(ProxySpec old, ProxySpec next, Set<String> changed) {
         if (!old.listeners().equals(next.listeners())
@@ -90,8 +90,10 @@ public final class RouteChanges {
     }
 
     /**
-     * Returns the part of {@code spec} that is worth comparing: the routes that {@code matters} accepts, their
-     * upstreams, and the upstreams listed in {@code named}. Listeners and TLS passthroughs are all kept.
+     * Returns a reduced copy of {@code spec} that is faster to compare. All listeners and TLS passthroughs are kept.
+     *
+     * @param matters selects the routes to keep, along with their upstreams
+     * @param named the names of additional upstreams to keep
      */
     private static ProxySpec part(ProxySpec spec, Predicate<RouteSpec> matters, Set<String> named) {
         List<RouteSpec> routes = spec.routes().stream().filter(matters).toList();
@@ -141,8 +143,8 @@ public final class RouteChanges {
             if (!old.get().url().equals(next.get().url())) {
                 add(gains, called(next.get()) + " is served at ", next.get().url(), "");
                 if (old.get().port().equals(next.get().port())) {
-                    // The URL has changed but the port has not, so the port now speaks another protocol. Nothing can
-                    // redirect clients from the old URL, so report it as lost.
+                    // The port has switched protocols, for example from HTTP to HTTPS. Clients that use the old URL
+                    // cannot even be redirected, so report that URL as lost.
                     add(
                             losses,
                             called(old.get()) + " is no longer served at ",
@@ -178,8 +180,8 @@ public final class RouteChanges {
         Set<String> dropped = kinds(before.get(old.application()), Set.of(host));
         dropped.removeAll(kinds(after.get(next.get().application()), Set.of(host)));
         boolean exposes = !dropped.isEmpty() && !old.byDefault();
-        // Ask for confirmation if a route is taken over or loses its protection. Merely adding /api next to another
-        // application's / is not a takeover, but the usual way to share a domain.
+        // Ask for confirmation if a route is taken over or loses its protection. Adding a longer path is not a
+        // takeover. For example, it is normal for one application to serve "/api" while another serves "/".
         add(
                 (taken && !old.byShorterPath()) || exposes ? toConfirm : losses,
                 loser + " loses ",
@@ -261,8 +263,8 @@ public final class RouteChanges {
     }
 
     /**
-     * Warns if {@code host} is new to the application and lacks an access filter that all its previous hosts had. This
-     * happens when a filter, such as a password, is limited to certain domains.
+     * Warns if a newly added host is less protected than the application's existing hosts. For example, a password
+     * filter may list all existing hosts but not the new host.
      */
     private void compareNewHost(String application, String host) {
         Set<String> hosts = oldHosts.getOrDefault(application, Set.of());

@@ -47,7 +47,8 @@ record RouteClaim(int port, Route.Kind kind, List<String> paths, Claimant claima
     /**
      * The routes that an application requests.
      *
-     * @param rights the token rights of the members that offer it; unlimited if they have no token
+     * @param rights the token rights of the members that announce the application; unlimited for members without a
+     *     token
      */
     record Request(Claimant.Rank rank, Claims rights, RouteSet routes) {}
 }

@@ -30,9 +30,12 @@ final class RouteLookup {
     record Entry(Route.Kind kind, List<String> paths, String application, boolean plain) {}
 
     /**
+     * The result of a lookup.
+     *
      * @param url the final URL, after any redirect to HTTPS
-     * @param byDefault whether the application matched only through the default host
-     * @param byShorterPath whether the application matched only through a shorter path prefix
+     * @param byDefault whether the lookup fell back to the default host
+     * @param byShorterPath whether the lookup fell back to a shorter path, for example from {@code /shop/cart} to
+     *     {@code /shop}
      */
     record Target(String application, ListenPort port, String url, boolean byDefault, boolean byShorterPath) {}
 
@@ -79,13 +82,19 @@ final class RouteLookup {
         return entries.getOrDefault(port.toString(), Map.of()).getOrDefault(host, List.of());
     }
 
-    /** Returns whether the other spec has the same listener and the same routes for this exact host. */
+    /**
+     * Returns whether both lookups have the same listener on the port and the same routes for the host. The host is
+     * matched literally.
+     */
     boolean isSameAt(RouteLookup other, ListenPort port, String host) {
         return Objects.equals(listeners.get(port), other.listeners.get(port))
                 && at(port, host).equals(other.at(port, host));
     }
 
-    /** Returns the path prefixes that affect routing for a host, including the prefixes of wildcards that cover it. */
+    /**
+     * Returns the path prefixes of all routes that apply to {@code host}, including routes for wildcards such as {@code
+     * *.example.com}.
+     */
     Stream<String> paths(ListenPort port, String host) {
         return RouteAssignment.covering(host).stream()
                 .flatMap(above -> at(port, above).stream())

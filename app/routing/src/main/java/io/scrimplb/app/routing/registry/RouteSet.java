@@ -31,7 +31,7 @@ final class RouteSet {
     private RouteSet(Kind kind, int port, Set<String> hosts, List<String> paths) {
         this.kind = kind;
         this.port = port;
-        // Most applications have a single host, for which an immutable set needs a tenth of the memory.
+        // Most applications have a single host. Set.copyOf() then needs a tenth of the memory of a LinkedHashSet.
         this.hosts = hosts.size() == 1 ? Set.copyOf(hosts) : Collections.unmodifiableSet(new LinkedHashSet<>(hosts));
         this.paths = List.copyOf(paths);
         this.hash = 31 * (31 * hosts.hashCode() + paths.hashCode()) + port * Kind.values().length + kind.ordinal();
@@ -84,9 +84,9 @@ final class RouteSet {
     }
 
     /**
-     * Returns the union of this set and {@code other}, or empty if they cannot be merged. They need the same port and
-     * kind, and either the same hosts or the same paths. The union must also stay within the domain and path limits for
-     * one application.
+     * Returns the union of two route sets, or empty if the sets cannot be merged. Merging requires the same port and
+     * kind. The sets may differ in hosts or in paths, but not in both. The union must not exceed an application's
+     * limits on domains and paths.
      */
     Optional<RouteSet> with(RouteSet other) {
         if (equals(other) || other.isEmpty() || isEmpty()) {

@@ -7,9 +7,9 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A backend as it is saved for the next run of this load balancer.
+ * The information about a backend that survives a load balancer restart.
  *
- * @param lastSeen when it was last in the cluster; null if it still is
+ * @param lastSeen when the backend was last in the cluster; null if the backend has not left
  */
 public record SavedBackend(
         Member member,

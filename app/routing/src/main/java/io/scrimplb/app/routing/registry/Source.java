@@ -8,8 +8,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where the load balancer learns about applications: from its configuration, from a cluster member, or from a lease (a
- * server registered through the admin API). Immutable.
+ * A source of application definitions: the configuration, a cluster member or a lease. A lease represents a server that
+ * was registered through the admin API. Immutable.
  */
 sealed interface Source permits Source.Configuration, Source.Announcer {
 
@@ -17,13 +17,13 @@ sealed interface Source permits Source.Configuration, Source.Announcer {
     String handle();
 
     /**
-     * The static backends from the configuration file and the shared configuration. They are not subject to permission
+     * The static backends from the configuration file and the shared configuration. They are exempt from permission
      * checks.
      *
-     * @param complete whether {@code backends} is known to be the full list. If false, a backend missing from it is not
-     *     treated as deleted, and its routes stay reserved
-     * @param unreadable {@linkplain Application#closed placeholders} that block the routes of backends whose
-     *     configuration cannot be read
+     * @param complete false if some backends may be missing from the list. The routes of missing backends then stay
+     *     reserved
+     * @param unreadable one {@linkplain Application#closed placeholder} for each backend whose configuration cannot be
+     *     read. The placeholder blocks the backend's routes
      */
     record Configuration(List<StaticBackend> backends, boolean complete, List<Application> unreadable)
             implements Source {
@@ -35,8 +35,8 @@ sealed interface Source permits Source.Configuration, Source.Announcer {
         }
 
         /**
-         * Returns the key under which {@link ClosedPaths} tracks one static backend. Each has its own key, so that it
-         * can be updated without the others.
+         * Returns a static backend's key in {@link ClosedPaths}. Separate keys let static backends be updated
+         * independently.
          */
         static String handleOf(String backend) {
             return Offer.STATIC + '/' + backend;
@@ -44,8 +44,8 @@ sealed interface Source permits Source.Configuration, Source.Announcer {
     }
 
     /**
-     * A cluster member or a lease. Unlike static backends, its applications are checked against its token, the
-     * operator's policy and the quotas.
+     * A source that announces applications: a cluster member or a lease. Announced applications are checked against the
+     * source's token, the operator's policy and the quotas.
      */
     sealed interface Announcer extends Source permits Lease, MemberSource {
         /** Returns the address that the member or lease reports for itself, which has not been verified. */
@@ -56,9 +56,7 @@ sealed interface Source permits Source.Configuration, Source.Announcer {
         @Nullable
         Announcement announcement();
 
-        /**
-         * Returns the verified token rights and address of the member or lease, or null before its first announcement.
-         */
+        /** Returns this source's verified rights and address, or null if it has not announced anything yet. */
         @Nullable
         MemberFacts facts();
 

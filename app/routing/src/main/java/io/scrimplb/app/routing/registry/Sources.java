@@ -18,9 +18,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lists the cluster members, leases and static backends, with the applications that each announces. Nothing is
- * validated here; the {@link Planner} does that. The table is immutable. A change returns a new table that shares the
- * unchanged rows, or the same table if nothing has changed.
+ * An immutable table of all sources of applications: cluster members, leases and static backends. Announcements are
+ * stored as received and validated later by the {@link Planner}. Update methods return a new table, or this table if
+ * nothing changes.
  */
 final class Sources {
     /**
@@ -32,13 +32,13 @@ final class Sources {
     static final Sources NONE = new Sources(Map.of(Offer.STATIC, Source.Configuration.EMPTY), Map.of());
 
     /**
-     * Why a backend or lease was removed deliberately, which releases its routes at once. If it merely disappears, its
-     * routes stay reserved for a while.
+     * The reason for deliberately removing a backend or lease. A deliberate removal releases the routes at once. When a
+     * backend merely disappears, its routes stay reserved for a while.
      */
     enum Ending {
         /** A user has deleted it. */
         DELETED,
-        /** Its credential, such as a join token, is no longer valid. */
+        /** The credential of the backend or lease is no longer valid. */
         REVOKED
     }
 
@@ -96,7 +96,7 @@ final class Sources {
         return leases.stream().sorted(Comparator.comparing(Source::handle));
     }
 
-    /** Returns the members followed by the leases. Their announcements are rechecked in this order. */
+    /** Returns all members, then all leases. Announcements are rechecked in this order. */
     Stream<Source.Announcer> announcers() {
         return Stream.concat(members(), leases());
     }
@@ -105,7 +105,10 @@ final class Sources {
         return (Source.Configuration) Objects.requireNonNull(rows.get(Offer.STATIC));
     }
 
-    /** Returns the backends and leases that the most recent change deleted or revoked, keyed by handle. */
+    /**
+     * Returns the backends and leases that were just deleted or revoked, as a map from handle to reason. Covers only
+     * the latest change.
+     */
     Map<String, Ending> endings() {
         return Collections.unmodifiableMap(endings);
     }
@@ -178,7 +181,8 @@ final class Sources {
         for (Member member : view.members()) {
             MemberSource known = unseen.remove(member.id());
             if (known == null || known.isAway()) {
-                // A member that returns is the same process, so its last announcement is still valid.
+                // If the member ID is already known, the same process has rejoined, so its last announcement is still
+                // valid.
                 MemberSource joined = known == null
                         ? newMember(member, member.id().equals(view.self().id()), next)
                         : known.withPresence(member, false);
@@ -219,23 +223,22 @@ final class Sources {
         return new MemberSource(handle, member, self, null, null, false, null);
     }
 
-    /** Records the announcement of a member that is present, unless a newer one is known. */
+    /** Records an announcement from a current cluster member. Outdated announcements are ignored. */
     Sources withAnnouncement(MemberSource known, Announcement announcement, MemberFacts facts) {
         if (known.knowsNewer(announcement)) {
             return this;
         }
         MemberSource next = known.withAnnouncement(announcement, facts);
-        // A restarted backend joins as a new member, so remove the member for its old process, which is found by
-        // address. Repeat this whenever 'facts' changes, because a backend that connects through a tunnel reveals its
-        // address only later.
+        // A restarted backend leaves a stale member behind, which we find by address. A tunnelled backend's address
+        // becomes known late, so repeat the search whenever 'facts' changes.
         return facts.equals(known.facts()) ? with(next) : with(next).withoutPreviousRunOf(next);
     }
 
     /**
-     * If {@code fresh} is a restarted backend, removes the member that represents its old process. The old process is
-     * recognized by its host and application ports.
+     * Removes the stale member that a backend leaves behind when it restarts. The stale member is found by comparing
+     * its host and application ports with {@code fresh}.
      *
-     * <p>Does nothing if several backends run on that host, because it is then unclear which one has restarted.
+     * <p>Does nothing if the host runs several backends, because the match would be ambiguous.
      */
     private Sources withoutPreviousRunOf(MemberSource fresh) {
         List<MemberSource> sameHost = away.stream().filter(fresh::isLike).toList();
@@ -246,8 +249,8 @@ final class Sources {
     }
 
     /**
-     * Records an announcement that arrived after its sender left the view. It is ignored unless it announces a shutdown
-     * or withdraws all applications.
+     * Handles an announcement from a member that has already left the cluster view. The announcement is ignored unless
+     * it reports a shutdown or withdraws all applications.
      */
     Sources withLateAnnouncement(
             MemberSource known, Announcement late, RegistryPolicy.Retention retention, Uptime now) {
@@ -264,14 +267,14 @@ final class Sources {
     }
 
     /**
-     * Adds a backend that was seen by another load balancer or by an earlier run of this one. The backend is not added
-     * if it is already known, has restarted since, or has been away for too long.
+     * Adds a backend that is currently outside the cluster. Its saved record comes from disk or from a peer. Skips a
+     * backend that is already known, has restarted, or left too long ago.
      */
     Sources withAway(SavedBackend saved, Uptime now, Uptime until) {
         MemberSource known = find(saved.member());
         if (known != null) {
-            // We already know this backend. If it left without ever connecting to us, though, we lack its verified
-            // address. In that case, use the saved record.
+            // If the backend left before connecting to us, we have no verified address for it. Use the saved record
+            // only if it supplies the missing address.
             boolean proves = known.isAway() && !hasAddress(known.facts()) && hasAddress(saved.facts());
             return proves ? with(known.withAnnouncement(saved.announcement(), saved.facts())) : this;
         }
@@ -287,8 +290,8 @@ final class Sources {
     }
 
     /**
-     * Returns the absent backends that should be dropped, starting with the most recently departed. A backend is
-     * dropped if it has been away for too long, or if there is no room to keep it.
+     * Returns the absent backends to forget, either because they have been away too long or because there is no room
+     * for them. The backend that left last is listed first.
      */
     List<MemberSource> expired(ApplicationQuota quota, Moment now) {
         List<MemberSource> expired = new ArrayList<>();

@@ -106,7 +106,7 @@ final class SpecDerivation {
         return listeners;
     }
 
-    /** @param upstreams the upstreams of the applications, in the order of their names. The list is modified */
+    /** @param upstreams the applications' upstreams, sorted by name. This method modifies the list */
     ProxySpec derive(List<UpstreamSpec> upstreams, TlsMaterial material) {
 
         ListenerTlsPolicy tls = policy.claims().tls();
@@ -185,7 +185,9 @@ final class SpecDerivation {
         return List.of(material.fallback().get());
     }
 
-    /** Returns the host names for which TLS is terminated and which are eligible for a certificate. */
+    /**
+     * Returns the host names that this load balancer serves over HTTPS, excluding names that cannot get a certificate.
+     */
     static Set<String> terminatedHosts(ProxySpec spec) {
         Set<String> encrypted = encryptedListeners(spec.listeners());
         Set<String> hosts = new HashSet<>();

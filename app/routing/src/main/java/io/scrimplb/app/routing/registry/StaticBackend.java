@@ -5,11 +5,11 @@ import java.net.InetSocketAddress;
 import java.util.List;
 
 /**
- * An application from the load balancer's own configuration, with its resolved addresses. It needs no permission for its port and
- * domains, and has priority over announced applications. If a member announces an application of the same name, both share one upstream.
+ * An application defined in the load balancer's own configuration. It may use any port or domain, and takes priority
+ * over applications announced by backends. If a backend announces the same name, the endpoints are pooled.
  *
- * @param application its weight applies to each address, and its port is not used
- * @param addresses unresolved addresses are left out and reported
+ * @param application the definition. Its weight applies to each address, and its port is ignored
+ * @param addresses the endpoint addresses. Unresolved addresses are skipped and reported
  */
 public record StaticBackend(Application application, List<InetSocketAddress> addresses) {
     public StaticBackend {

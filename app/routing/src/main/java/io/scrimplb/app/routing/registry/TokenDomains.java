@@ -5,11 +5,11 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The domains of all valid tenant tokens. A host belongs to the token that matches it most specifically, even while
- * that token's holder offers no application. For example, if one tenant has {@code blog.example.com} and its backend
- * restarts, another tenant with {@code *.example.com} does not get that host.
+ * The domains of all valid tenant tokens. Each host is reserved for the tenant with the most specific domain, even
+ * while that tenant is offline. For example, a tenant with {@code *.example.com} cannot take over {@code
+ * blog.example.com} while the blog's owner restarts a backend.
  *
- * @param domains as in {@link Claims#domains}
+ * @param domains the domains, in the format of {@link Claims#domains}
  */
 record TokenDomains(Set<String> domains) {
     static final TokenDomains NONE = new TokenDomains(Set.of());
@@ -19,9 +19,8 @@ record TokenDomains(Set<String> domains) {
     }
 
     /**
-     * Returns whether a tenant with {@code rights} must leave {@code host} to another token that matches it more
-     * specifically. For example, a token for {@code blog.example.com} outranks one for {@code *.example.com}. The
-     * operator is never outranked.
+     * Returns whether another join token has a more specific domain for the host. For example, a token for {@code
+     * blog.example.com} outranks a token for {@code *.example.com}. The operator is never outranked.
      */
     boolean isOutranked(Claims rights, String host) {
         return !rights.unlimited()

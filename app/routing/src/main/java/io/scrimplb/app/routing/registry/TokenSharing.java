@@ -13,11 +13,11 @@ import java.util.stream.Collectors;
 /**
  * Decides which backends get requests when tenants with different tokens announce the same application.
  *
- * <p>A backend gets requests for all of the application's routes, including those that other backends added. Its token
- * must therefore allow every one of them.
+ * <p>The backends of an application share all its routes, whichever backend announced them. A backend therefore gets
+ * requests only if its token allows every route.
  *
- * <p>A more specific token also takes precedence, as in {@link RouteAssignment}. While a tenant serves {@code
- * shop.example.com} with a token for exactly that host, a tenant with a token for {@code *.example.com} must wait.
+ * <p>In addition, the more specific token wins. For example, while a tenant with a token for {@code shop.example.com}
+ * serves that host, a tenant with a token for {@code *.example.com} must wait.
  */
 final class TokenSharing {
     private TokenSharing() {}
@@ -33,8 +33,8 @@ final class TokenSharing {
         }
 
         /**
-         * Returns whether the tenant {@code other} takes precedence, because its token matches one of its hosts more
-         * specifically than this tenant's token does.
+         * Returns whether the other tenant takes precedence. It does if its token is more specific for at least one of
+         * its hosts.
          */
         private boolean yieldsTo(Party other) {
             return !rights.unlimited()
@@ -52,7 +52,7 @@ final class TokenSharing {
      * Finds the backends whose tokens do not entitle them to serve the application.
      *
      * @param offers the announcements of all backends that use the application's protocol
-     * @param remembered the routes still reserved for the operator's backends that have left
+     * @param remembered the routes that stayed reserved after the operator's own backends left
      * @return the handles of the backends to exclude
      */
     static Set<String> excluded(Collection<Offer> offers, Collection<RouteClaim.Request> remembered) {
@@ -66,8 +66,8 @@ final class TokenSharing {
 
         Set<String> common = commonHosts(tenants);
         List<Party> ordered = new ArrayList<>(tenants);
-        // Sort the tenants by priority, because each one is admitted only if it is compatible with those before it.
-        // Prefer tenants that have routes, then more specific tokens, then tokens that allow every requested route.
+        // Sort the tenants by priority, highest first. Tenants without routes come last. Among the rest, more specific
+        // tokens come first. In a tie, prefer a token that allows every requested route.
         ordered.sort(Comparator.comparing((Party party) -> party.routes.isEmpty())
                 .thenComparingLong(party -> -party.specificity(common))
                 .thenComparing(party -> !tenants.stream().allMatch(party::mayServe)));

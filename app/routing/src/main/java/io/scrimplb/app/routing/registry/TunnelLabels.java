@@ -29,7 +29,11 @@ public final class TunnelLabels {
 
     private Map<String, String> machines = Map.of();
 
-    /** Sets the machine names, by handle, for the next call of {@link #follow}. */
+    /**
+     * Sets the machine names to use in labels. They take effect at the next call of {@link #follow}.
+     *
+     * @param names maps each member's handle to the name of its machine
+     */
     public void setMachineNames(Map<String, String> names) {
         machines = names;
     }
@@ -59,8 +63,8 @@ public final class TunnelLabels {
                 }
             }
         }
-        // Keep a limited number of old labels. Leave room for at least all endpoints of the previous spec, in case they
-        // were all removed at once.
+        // Keep a limited number of labels for removed endpoints. Always leave room for all endpoints removed by this
+        // update.
         int limit = next.size() + Math.max(current, MAX_FORMER);
         current = next.size();
         for (Map.Entry<String, String> former : labels.entrySet()) {

@@ -5,7 +5,7 @@ import java.util.Comparator;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** A point in time on the monotonic clock, which is unaffected when the clock of the machine is set. */
+/** A point in time on the monotonic clock. Changes to the system time do not affect it. */
 record Uptime(Duration sinceStart) implements Comparable<Uptime> {
     static final Uptime START = new Uptime(Duration.ZERO);
 

@@ -19,8 +19,8 @@ final class CanaryJudge {
     private static final double SIGNIFICANT = 3.5;
 
     /**
-     * Minimum number of failed requests before a canary is rolled back. The number must be low, because the proxy soon
-     * ejects an endpoint that fails every request, after which no more failures are counted.
+     * Minimum number of failed requests before a canary is rolled back. It must be low, because the proxy soon stops
+     * sending requests to a failing endpoint.
      */
     private static final int LEAST_FAILURES = 5;
 
@@ -33,8 +33,8 @@ final class CanaryJudge {
     private static final Duration WARM_UP = Duration.ofSeconds(20);
 
     /**
-     * The smallest latency increase that counts against a canary. Users would not notice a smaller increase, and it
-     * could result merely from the canary running on a different machine.
+     * The minimum slowdown for which a canary can fail. Smaller differences go unnoticed by users, and may just reflect
+     * different hardware.
      */
     private static final double NOTICEABLE_SECONDS = 0.002;
 
@@ -48,7 +48,7 @@ final class CanaryJudge {
         BAD
     }
 
-    /** @param why a sentence that describes the observations, in which "it" refers to the canary */
+    /** @param why the explanation shown to the user. The text calls the canary "it" */
     record Verdict(Result result, String why) {}
 
     /**

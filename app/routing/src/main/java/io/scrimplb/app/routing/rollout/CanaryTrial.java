@@ -67,8 +67,8 @@ record CanaryTrial(
             current = current.plus(other.current());
             canary = canary.plus(other.canary());
         }
-        // Count unanswered requests as failures only if the current version has recorded responses. A raw TCP
-        // application never records any, so all its connections would look like failures.
+        // Count unanswered requests as failures, but only if the current version has recorded responses. Raw TCP
+        // applications never record any, so all their connections would count as failed.
         CanaryJudge.Verdict verdict = current.latencies().count() == 0
                 ? CanaryJudge.judge(rules, current, canary, elapsed)
                 : CanaryJudge.judge(rules, current.countingUnanswered(), canary.countingUnanswered(), elapsed);
@@ -76,8 +76,7 @@ record CanaryTrial(
             return verdict;
         }
         if (downgrade) {
-            // Never promote an older version automatically, because it may come from a forgotten machine that was
-            // started again.
+            // Never promote an older version automatically. Someone may simply have booted an outdated machine.
             return undecided("it is older than the current version, so it must be promoted manually");
         }
         boolean good = verdict.result() == CanaryJudge.Result.GOOD;

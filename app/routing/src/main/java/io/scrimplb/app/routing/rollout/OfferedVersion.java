@@ -13,14 +13,14 @@ import java.util.function.BinaryOperator;
 /**
  * A running version of an application.
  *
- * <p>A version whose access filters differ from those that now protect the application is <i>left out</i>: it gets no
- * requests until an operator approves it, for example by promoting it.
+ * <p>A version that changes the application's access filters needs an operator's approval. Until approved, the version
+ * is "left out" and gets no requests.
  *
- * @param endpoints the number of endpoints, or 0 if only other load balancers can reach the version
- * @param compatibleWith additional versions that may receive requests at the same time as this version
+ * @param endpoints the number of endpoints, or 0 if this load balancer cannot reach any
+ * @param compatibleWith additional versions that may serve alongside this version
  * @param settings the rollout settings
- * @param leftOutAfter the value of {@link RolloutState#decidedAt} when the version was left out, or empty if it needs
- *     no approval. Only a later decision counts as approval
+ * @param leftOutAfter the cutoff time for approvals, or empty if no approval is needed. Only later approvals count; see
+ *     {@link RolloutState#decidedAt}
  */
 public record OfferedVersion(
         ApplicationVersion version,
@@ -29,9 +29,8 @@ public record OfferedVersion(
         RolloutSettings settings,
         OptionalLong leftOutAfter) {
     /**
-     * Sorts rollout settings from most to least cautious. If the endpoints of a version disagree, every load balancer
-     * uses the most cautious settings. Keeping incompatible versions apart ({@code gate}) counts most, followed by
-     * having a canary.
+     * Sorts the most cautious rollout settings first. Enabling {@code gate} counts as more cautious than using a
+     * canary. If a version's endpoints have different settings, the most cautious settings apply.
      */
     private static final Comparator<RolloutSettings> CAUTIOUS = Comparator.comparing(
                     (RolloutSettings one) -> !one.gate())
@@ -49,8 +48,8 @@ public record OfferedVersion(
     }
 
     /**
-     * Combines the elements of {@code all} that describe the same version, and sorts the result by ascending version. A
-     * {@code compatibleWith} range is kept only if all combined elements declare it.
+     * Merges duplicates so that each version appears once, in ascending order. A {@code compatibleWith} range is kept
+     * only if all the duplicates declare it.
      */
     static List<OfferedVersion> joined(List<OfferedVersion> all) {
         SortedMap<ApplicationVersion, OfferedVersion> joined = new TreeMap<>();
@@ -59,10 +58,9 @@ public record OfferedVersion(
     }
 
     /**
-     * Creates a version that only another load balancer can reach.
+     * Describes a version that only a peer load balancer can reach.
      *
-     * @param beside the versions that serve alongside {@code version} on that load balancer; they are recorded as
-     *     compatible with it
+     * @param beside the versions that the peer is serving. They are assumed to be compatible with {@code version}
      */
     static OfferedVersion elsewhere(ApplicationVersion version, List<ApplicationVersion> beside) {
         List<VersionRange> ranges = beside.stream()
@@ -81,8 +79,8 @@ public record OfferedVersion(
     }
 
     /**
-     * Combines two groups of endpoints that run the same version. If one group is excluded for having the wrong filters
-     * and the other is not, only the usable group is returned.
+     * Merges two groups of endpoints that run the same version. If only one group needs an operator's approval to
+     * serve, that group is dropped instead.
      */
     private OfferedVersion join(OfferedVersion other) {
         if (leftOutAfter.isPresent() != other.leftOutAfter.isPresent()) {

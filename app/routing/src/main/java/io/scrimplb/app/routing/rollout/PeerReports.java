@@ -8,19 +8,17 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Tracks which versions of one application the other load balancers serve, and whether those versions respond to them.
- * Not thread-safe.
+ * Tracks what the other load balancers report about one application: which versions they use, and whether they get
+ * responses. Not thread-safe.
  *
- * <p>This distinguishes a stopped version from a local network problem. A version that still responds to a peer is
- * running, and must not be replaced by an incompatible one.
+ * <p>The reports help to tell an outage from a local network problem. If any peer still gets responses, the version is
+ * running and must not be replaced by an incompatible version.
  */
 final class PeerReports {
     /** How long a report stays valid. Each load balancer resends its report every five seconds. */
     static final Duration LIFETIME = Duration.ofSeconds(15);
 
-    /**
-     * How long one successful response counts as proof that the application is up, in reports to other load balancers.
-     */
+    /** How long a successful response counts as evidence that the application is up. */
     static final Duration ANSWERING = Duration.ofSeconds(5);
 
     /**
@@ -44,13 +42,11 @@ final class PeerReports {
     private Duration sinceProbe = PROBE_PAUSE;
 
     /**
-     * What the other load balancers report about the application.
+     * A summary of the peers' reports about the application.
      *
-     * @param serving for each peer, the versions to which it sends requests
-     * @param onlyUnreachable true if the application looks down from here but still answers a peer, which points to a
-     *     local network problem
-     * @param mayAnswerElsewhere true if the application answers a peer, or if we are still waiting to hear whether it
-     *     does
+     * @param serving the versions that each peer is using
+     * @param onlyUnreachable true if a peer can reach the application but this load balancer cannot
+     * @param mayAnswerElsewhere true if a peer can reach the application or is still checking
      */
     record Summary(List<List<ApplicationVersion>> serving, boolean onlyUnreachable, boolean mayAnswerElsewhere) {
         boolean serves(ApplicationVersion version) {
@@ -84,15 +80,15 @@ final class PeerReports {
     }
 
     /**
-     * Discards expired peer reports, and checks whether the versions in use still respond to this load balancer. Also
-     * sends a probe if one is due.
+     * Does the periodic work: expires old reports, checks whether the application is responding, and sends a probe if
+     * needed.
      */
     void tick(Duration elapsed, String application, RolloutPlan plan, Rollouts.Traffic traffic) {
         reports.replaceAll(
                 (id, old) -> new Report(old.serving(), old.reach(), old.age().plus(elapsed)));
         reports.values().removeIf(report -> report.age().compareTo(LIFETIME) >= 0);
-        // Check whether the application still responds only if the peers need to know. They do if one of them has
-        // reported an outage, or if there is another version to fail over to.
+        // Check the application only if the peers care about the result. They care if one of them has reported an
+        // outage, or if failover to another version is possible.
         boolean matters = isReported(Reach.STOPPED)
                 || (!reports.isEmpty() && !plan.split().groups().isEmpty());
         List<ApplicationVersion> serving = matters ? plan.serving() : List.of();
@@ -113,16 +109,16 @@ final class PeerReports {
     }
 
     /**
-     * Returns whether the next tick should probe the application, because a peer reports an outage that has not been
-     * seen here. Without a probe, confirming the outage would depend on a client request, which may not come soon.
+     * Returns whether the next tick should probe the application. A probe is needed when a peer reports an outage that
+     * this load balancer has not seen. Waiting for a client request to confirm the outage could take too long.
      */
     boolean isProbeDue() {
         return !stopped && isReported(Reach.STOPPED) && sinceProbe.compareTo(PROBE_PAUSE) >= 0;
     }
 
     /**
-     * Returns whether the application looks down from here but not from a peer, or the other way round. While they
-     * disagree, our report is resent on every tick, in case it was lost.
+     * Returns true if a peer disagrees with us about whether the application is down. The peer may have missed our
+     * report, so the report is then resent on every tick.
      */
     boolean isInDoubt() {
         return reports.values().stream().anyMatch(report -> (report.reach() == Reach.STOPPED) != stopped);

@@ -13,15 +13,15 @@ import java.util.Optional;
 /** One load balancer's view of the rollout of one application. Not thread-safe. */
 final class Rollout {
     /**
-     * How long to wait for the current version to come back before a failover to another version becomes permanent.
-     * Without this delay, restarting all backends would promote whichever version came up first.
+     * The delay before a failover to another version becomes permanent. It gives the current version time to come back.
+     * Without the delay, restarting all backends would promote whichever version started first.
      */
     static final Duration GRACE = Duration.ofSeconds(15);
 
     /**
-     * How long rollout progress is kept after the endpoints have gone. A canary that returns later starts again from
-     * its first step. An application that is gone this long is forgotten, unless it has a recorded decision such as a
-     * rollback.
+     * How long rollout state is kept after the last endpoint has gone. A canary that is gone for longer must start
+     * again from its first step. An application that is gone for longer is forgotten, unless its state includes a
+     * decision such as a rollback.
      */
     static final Duration FORGET = Duration.ofMinutes(10);
 
@@ -34,26 +34,25 @@ final class Rollout {
     private final PeerReports reports = new PeerReports();
 
     /**
-     * How long the main version has been provisional, because it was guessed or is filling in for a version that
-     * stopped. After a delay, it is recorded in {@code state} as the current version.
+     * How long traffic has been going to a provisional version, which was either guessed or chosen by a failover. After
+     * a delay, the provisional version becomes the current version.
      */
     private Duration unsure = Duration.ZERO;
 
     /**
-     * How long the canary has had no endpoints. Counted only once it has passed a rollout step, and so has progress to
-     * lose.
+     * How long the canary has had no endpoints. Tracked only for a canary that has passed at least one rollout step.
      */
     private Duration canaryMissing = Duration.ZERO;
 
     /**
-     * Whether this load balancer has ever seen an endpoint of the current version. If not, {@code state} may come from
-     * an outdated file, so a peer's view of the current version is preferred.
+     * True once we have seen the current version running. Before that, our saved state may be outdated, so we defer to
+     * the peers.
      */
     private boolean confirmed;
 
     /**
-     * True while this newly joined load balancer waits to hear which versions its peers use. It does not start using
-     * any new version during that time.
+     * Whether this load balancer has just joined and is still asking its peers which versions they use. No new version
+     * is activated in the meantime.
      */
     private boolean asking;
 
@@ -122,9 +121,8 @@ final class Rollout {
         news |= before != reports.here() || reports.isInDoubt();
         if (isUnsure()) {
             unsure = unsure.plus(elapsed);
-            // Make the version in use the official current version after a short delay, so that all load balancers soon
-            // agree. Wait much longer if an operator has put it on hold, because it then gets requests only for lack of
-            // an alternative.
+            // Once a version has been serving for a while, record it as current, so that all load balancers agree. Wait
+            // much longer if the version is on hold and is serving only as a last resort.
             boolean held = snapshot.offered().size() == 1 && state().isMarked(plan().current(), Mark.Kind.HELD);
             if (unsure.compareTo(held ? FORGET : GRACE) >= 0) {
                 change(state().takenOverBy(plan().current(), now));
@@ -200,8 +198,8 @@ final class Rollout {
     }
 
     /**
-     * Returns whether it is time to send the application a test request, to verify an outage that another load balancer
-     * has reported.
+     * Returns whether a test request to the application is due. Test requests verify an outage reported by another load
+     * balancer.
      */
     boolean isProbeDue() {
         return reports.isProbeDue();
@@ -231,8 +229,8 @@ final class Rollout {
         Choice winner = better ? other : own;
         Choice loser = better ? own : other;
         if (winner.at() != loser.at()) {
-            // The later promotion or rollback normally wins. But if its version is on hold or rolled back, fall back to
-            // the earlier choice. That choice must be running and usable, and must not be a mere guess.
+            // Prefer the more recent choice, unless its version has since been paused or rolled back. In that case, use
+            // the older choice if it is viable and was more than a guess.
             boolean overruled = loser.since() != RolloutState.GUESSED
                     && isStopped(winner, merged)
                     && !isStopped(loser, merged)
@@ -248,8 +246,8 @@ final class Rollout {
             return new Choice(own.version(), own.at(), other.since() - 1);
         }
         if (better) {
-            // Adopt the peer's choice, which takes precedence, unless its version is unusable and ours works. The peer
-            // may not have noticed yet that its version has stopped. If we are wrong, its next report corrects us.
+            // Adopt the peer's version, unless it is down and ours is up. The peer may not have noticed the outage yet.
+            // If we are wrong, the peer's next report will correct us.
             return canServe(other, merged) || !canServe(own, merged) || state().isGuess() ? other : own;
         }
         return !confirmed && canServe(other, merged) && other.since() != RolloutState.GUESSED ? other : own;
@@ -313,7 +311,10 @@ final class Rollout {
         return had;
     }
 
-    /** Returns whether the state must be saved because it could not be reconstructed after a restart. */
+    /**
+     * Returns whether this rollout must be saved to disk. Trivial state is not saved, since it can be rebuilt after a
+     * restart.
+     */
     boolean isWorthKeeping() {
         return snapshot.offered().size() != 1
                 || state().hasDecisions()

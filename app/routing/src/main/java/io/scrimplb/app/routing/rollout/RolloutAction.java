@@ -10,10 +10,10 @@ import java.util.Locale;
 
 /** The actions that can be applied to a version during a rollout. */
 public enum RolloutAction {
-    /** Sends all requests to the version, and none to the versions that were serving. */
+    /** Switches all requests to the version. */
     PROMOTE,
     /**
-     * If the version is a canary, freezes it at its current share of clients. Otherwise, keeps the version from getting
+     * Pauses the version's rollout. A canary keeps its current percentage of clients. Any other version gets no
      * requests.
      */
     HOLD,
@@ -22,7 +22,9 @@ public enum RolloutAction {
      * version serves again.
      */
     ROLL_BACK,
-    /** Clears all decisions about the version, so that its settings apply again. */
+    /**
+     * Cancels any hold, replacement or rollback of the version. The version then follows its rollout settings again.
+     */
     RESUME;
 
     /** Thrown if an action cannot be applied to a version. The message is a single line intended for the user. */
@@ -68,8 +70,8 @@ public enum RolloutAction {
     }
 
     /**
-     * Returns a state in which {@code version} is no longer on hold, replaced or rolled back. Tombstones are always
-     * written, so that they also cancel decisions that only another load balancer knows about.
+     * Returns the state with the version's hold, replacement and rollback cancelled. This is recorded even if there is
+     * nothing to cancel, in case a peer's decision is still on its way.
      */
     private static RolloutState resumed(RolloutState state, ApplicationVersion version, long at) {
         return state.withMark(version, lifted(at)).withRollBack(version, lifted(at));
@@ -85,17 +87,16 @@ public enum RolloutAction {
     }
 
     /**
-     * Returns a state in which {@code version} is current and the versions used so far are recorded as replaced.
+     * Makes {@code version} current, marks the previous versions as replaced, and returns the new state.
      *
-     * <p>A hold or rollback of {@code version} stays in effect. An operator may have just ordered it, and an automatic
-     * promotion must not override that.
+     * <p>This does not cancel a hold or rollback of {@code version}, because an automatic promotion must not override
+     * an operator's decision.
      */
     static RolloutState promoted(
             RolloutState state, RolloutPlan plan, ApplicationVersion version, String why, long at, Instant now) {
         RolloutState next = chosen(state, version, at, now);
         for (Entry other : plan.versions()) {
-            // An older version that is still waiting for its turn counts as replaced too. Otherwise it could become the
-            // next canary after this promotion.
+            // Mark older standby versions as replaced too, so that they cannot become the next canary.
             boolean outdated = other.role() == Role.WAITING && other.version().compareTo(version) < 0;
             if (!other.version().equals(version) && (!other.role().waits() || outdated)) {
                 next = next.withMark(other.version(), new Mark(Mark.Kind.REPLACED, why, at));
@@ -129,8 +130,8 @@ public enum RolloutAction {
     }
 
     /**
-     * Chooses the version to return to when the current one is rolled back, and makes it current. It must be running. A
-     * version that was in use before an earlier promotion is preferred.
+     * Chooses a running version to roll back to, and returns the updated state. Prefers versions that were in use
+     * before a promotion.
      */
     private static RolloutState returned(RolloutState state, RolloutPlan plan, long at, Instant now) throws Refused {
         ApplicationVersion current = plan.current();

@@ -32,16 +32,13 @@ public record RolloutMessage(
         this(application, state, List.of(), Reach.UNKNOWN, Optional.empty(), ALWAYS);
     }
 
-    /**
-     * Whether the application is up, as seen from one load balancer. Only the versions that get requests are
-     * considered.
-     */
+    /** Whether an application's active versions respond to a particular load balancer. */
     public enum Reach {
-        /** The versions have recently responded to a request. */
+        /** The application has recently responded to a request. */
         ANSWERING,
         /**
-         * All endpoints of the versions in use appear to be down. Other load balancers that receive this value probe
-         * the endpoints to confirm the outage.
+         * Every endpoint that should be serving requests appears to be down. On receiving this value, other load
+         * balancers probe the endpoints to confirm the outage.
          */
         STOPPED,
         UNKNOWN

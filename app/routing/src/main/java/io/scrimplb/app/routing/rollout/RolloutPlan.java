@@ -10,19 +10,19 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Says which versions of an application get requests, and which are kept in reserve.
+ * Specifies which versions of an application get requests, and which are on standby.
  *
- * @param current the main version. Other versions must be compatible with it to get requests at the same time
- * @param versions the versions that get requests, followed by the others in failover order
- * @param split the same plan in the form that the proxy uses
+ * @param current the main version. Only compatible versions may serve alongside it
+ * @param versions the active versions, followed by the standby versions in failover order
+ * @param split this plan, converted for the proxy
  */
 public record RolloutPlan(ApplicationVersion current, List<Entry> versions, SplitSpec split) {
     /** The plan for an application that has no versions or no endpoints. */
     public static final RolloutPlan NONE = new RolloutPlan(ApplicationVersion.NONE, List.of(), SplitSpec.NONE);
 
     /**
-     * The status text for a version that gets no requests yet, because this load balancer has just joined and does not
-     * know which versions its peers use.
+     * The status text for versions that are waiting at startup. A new load balancer first has to learn which versions
+     * its peers serve.
      */
     static final String UNDECIDED = "waits until the other load balancers report which version they serve";
 
@@ -65,11 +65,11 @@ public record RolloutPlan(ApplicationVersion current, List<Entry> versions, Spli
     }
 
     /**
-     * The role of one version.
+     * The plan for one version.
      *
-     * @param percent a canary's percentage of the clients; otherwise 0
-     * @param held whether an operator has stopped the version from getting more clients
-     * @param why an explanation worded to follow the version number, such as {@code waits, because …}
+     * @param percent the percentage of clients sent to this version if it is a canary, otherwise 0
+     * @param held whether an operator has paused this version's rollout
+     * @param why the status text that is printed after the version number
      */
     public record Entry(ApplicationVersion version, int endpoints, Role role, int percent, boolean held, String why) {
         /** Returns a sentence that describes this version's role, without a final period. */
@@ -103,8 +103,8 @@ public record RolloutPlan(ApplicationVersion current, List<Entry> versions, Spli
     }
 
     /**
-     * Returns whether versions are running but none of them may get requests, for example because all were rolled back.
-     * The brief wait for peers after startup does not count.
+     * Returns true if versions are running but none is allowed to serve, for example after a rollback. Returns false
+     * during startup, while this load balancer waits for its peers.
      */
     public boolean isBlocked() {
         return !versions.isEmpty()
@@ -120,10 +120,7 @@ public record RolloutPlan(ApplicationVersion current, List<Entry> versions, Spli
         return entry(version).filter(entry -> entry.role().waits()).isPresent();
     }
 
-    /**
-     * Returns whether {@code version} is only a canary, or normally gets no requests. Returns false for an unknown
-     * version.
-     */
+    /** Returns whether the version is a canary or on standby. Returns false for an unknown version. */
     public boolean holdsBack(ApplicationVersion version) {
         return entry(version)
                 .filter(entry -> entry.role().waits() || entry.role() == Role.CANARY)
@@ -131,11 +128,10 @@ public record RolloutPlan(ApplicationVersion current, List<Entry> versions, Spli
     }
 
     /**
-     * Returns a copy of this plan that shows failovers in the status. When the current version is unavailable, the
-     * proxy may fall back to a version that was not meant to get requests. The copy gives such versions the role {@code
-     * STANDING_IN}.
+     * Returns a copy of this plan for status reports. When the current version is unavailable, other versions may serve
+     * in its place. The copy marks those versions as {@code STANDING_IN}.
      *
-     * @param serving the announced version strings of the versions that the proxy is actually using
+     * @param serving the exact version strings that the proxy is using
      */
     public RolloutPlan withStandIns(Set<String> serving) {
         String why = "serves temporarily, because the endpoints of " + current + " are unavailable";

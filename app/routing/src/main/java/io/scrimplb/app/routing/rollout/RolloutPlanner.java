@@ -22,14 +22,13 @@ import java.util.stream.Stream;
 /**
  * Decides which of an application's running versions get requests.
  *
- * <p>It starts with the version that the rollout state records as current, and adds the versions that are compatible
- * with it. If that version is missing, a substitute is chosen, preferably one that got requests under the previous
- * plan.
+ * <p>The planner starts with the current version and then adds compatible versions. If the current version is not
+ * running, the planner picks a substitute, preferring versions that already get requests.
  */
 final class RolloutPlanner {
     /**
-     * Maximum number of versions that may serve together. The same limit applies to fallback versions. It is needed
-     * because backends can announce many versions, and every pair must be compared.
+     * Maximum number of serving versions. The same limit applies to fallback versions. Comparing versions takes
+     * quadratic time.
      */
     static final int MAX_VERSIONS = 16;
 
@@ -46,9 +45,10 @@ final class RolloutPlanner {
     }
 
     /**
+     * Decides which versions get requests.
+     *
      * @param offered the distinct versions in ascending order; must not be empty
-     * @param elsewhere what the other load balancers report. A version that serves on one of them is treated as running
-     *     here too
+     * @param elsewhere the other load balancers' reports. A version that any of them uses counts as running
      */
     static RolloutPlan plan(
             RolloutState state, List<OfferedVersion> offered, PeerReports.Summary elsewhere, RolloutPlan before) {
@@ -72,14 +72,14 @@ final class RolloutPlanner {
                         Comparator.comparing((ApplicationVersion version) -> !version.equals(current))
                                 .thenComparing(successors(state, current))))
                 .forEach(planner::admit);
-        // Forbid failover to a reserve version if the active version is unreachable only from here. Other load
-        // balancers still use it, so failing over could put two incompatible versions in service at once.
+        // Do not fail over if other load balancers can still reach the active version. Two incompatible versions would
+        // then serve at once.
         boolean standIns = !planner.admitted.removeIf(OfferedVersion::isElsewhere) && !elsewhere.onlyUnreachable();
         if (!planner.admitted.isEmpty()) {
             planner.divide();
         }
-        // The "pin" setting lets a client ask for a specific version. Disable it while no version is active. The access
-        // filters then come from an inactive version, and may be too weak for the version that the client asks for.
+        // While no version is active, do not let clients pin a version. The current access filters might be too weak
+        // for the version that they pick.
         Optional<HashKey> pin = planner.admitted.isEmpty() ? Optional.empty() : pin(offered);
         return planner.result(standIns, elsewhere.mayAnswerElsewhere(), pin);
     }
@@ -101,9 +101,8 @@ final class RolloutPlanner {
     }
 
     /**
-     * Returns the {@code pin} setting, which lets clients request a specific version. If several versions define it,
-     * the highest version wins. Versions that are not serving yet count too, because a new version may introduce the
-     * setting.
+     * Returns the {@code pin} setting, which lets clients request a specific version. It is taken from the highest
+     * version that defines it, even if that version is not serving yet.
      */
     private static Optional<HashKey> pin(List<OfferedVersion> offered) {
         return offered.stream().flatMap(one -> one.settings().pin().stream()).reduce((lower, higher) -> higher);
@@ -113,11 +112,11 @@ final class RolloutPlanner {
     private static Comparator<ApplicationVersion> heirs(
             RolloutState state, RolloutPlan before, Set<ApplicationVersion> servedElsewhere) {
         Set<ApplicationVersion> served = new HashSet<>(before.serving());
-        // Favour our previous choice only if the peers use no other versions than we do. Otherwise, each load balancer
-        // would stick to its own choice, and they would never agree.
+        // Check whether any peer serves a version that we do not. If so, our previous choice gets no preference, or the
+        // load balancers would never converge.
         boolean agreed = !served.addAll(servedElsewhere);
-        // If a numbered version was in use, avoid making unversioned endpoints current. They are compatible with
-        // everything, so we would lose track of which version newcomers must be compatible with.
+        // If a real version is serving, rank "no version" last. It is compatible with everything, so making it the
+        // current version would disable the compatibility checks.
         boolean versioned = before.versions().stream()
                 .anyMatch(entry -> entry.role() == Role.SERVING
                         && !entry.version().equals(ApplicationVersion.NONE)
@@ -131,15 +130,16 @@ final class RolloutPlanner {
     }
 
     /**
-     * Orders versions by how suitable they are to take over from the version {@code of}, best first. The criteria are,
-     * in order:
+     * Orders the possible successors of a version, best first. In order of importance, the best successor is:
      *
      * <ol>
-     * <li>The version has not been put on hold, replaced or rolled back.
-     * <li>It is in the same release line as {@code of}.
-     * <li>It is higher than {@code of}.
-     * <li>It is closer to {@code of}.
+     * <li>not on hold, replaced or rolled back
+     * <li>in the same release line
+     * <li>an upgrade rather than a downgrade
+     * <li>the nearest version
      * </ol>
+     *
+     * @param of the version to replace
      */
     private static Comparator<ApplicationVersion> successors(RolloutState state, ApplicationVersion of) {
         return Comparator.comparing((ApplicationVersion version) ->
@@ -196,15 +196,15 @@ final class RolloutPlanner {
     }
 
     /**
-     * Divides the traffic among the versions that may get requests. Each becomes a regular version, a canary, or a
-     * spare that takes only overflow.
+     * Divides the traffic among the accepted versions. Each version is assigned a role: regular, canary or spare. A
+     * spare gets only overflow traffic.
      */
     private void divide() {
         admitted.sort(Comparator.comparing(OfferedVersion::version).reversed());
         List<OfferedVersion> canaries = admitted.stream()
                 .filter(one -> !one.version().equals(current) && one.settings().hasCanary())
-                // Keep at least one version out of the canary list, to serve the remaining clients. The current version
-                // normally does that, but it may be unreachable.
+                // If the current version is unreachable, all the versions left may be canaries. At least one must
+                // become a regular version, to serve the remaining clients.
                 .limit(admitted.size() - 1L)
                 .toList();
         RolloutSettings.Prefer prefer =
@@ -227,10 +227,9 @@ final class RolloutPlanner {
     }
 
     /**
-     * Gives {@code canary} its percentage of the clients.
+     * Gives a canary version its percentage of the clients.
      *
-     * @param lower lower versions that are also configured as canaries. They have to wait, because there is only one
-     *     canary at a time
+     * @param lower older canary versions. They must wait, because only one canary runs at a time
      */
     private void addCanary(OfferedVersion canary, List<OfferedVersion> lower) {
         canaryKey = canary.settings().canaryKey();

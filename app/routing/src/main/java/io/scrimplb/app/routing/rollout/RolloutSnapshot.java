@@ -50,8 +50,8 @@ public record RolloutSnapshot(
         List<OfferedVersion> versions = OfferedVersion.joined(running);
         RolloutState next = state;
         if (state.isGuess() && !versions.isEmpty()) {
-            // Guess that the lowest version is the current one. Most changes are upgrades, so it was probably running
-            // first.
+            // Guess that the lowest version is the current one. Most deploys are upgrades, so the lowest version has
+            // probably been running longest.
             SortedSet<ApplicationVersion> all = new TreeSet<>();
             versions.forEach(offer -> all.add(offer.version()));
             peers.serving().forEach(all::addAll);
@@ -108,8 +108,8 @@ public record RolloutSnapshot(
         remembered.put(state.current().text(), VersionState.RECENT);
         Stream.concat(state.marks().keySet().stream(), state.rollBacks().keySet().stream())
                 .forEach(version -> state.mark(version)
-                        // Skip a version that is on hold but still running. It would be reported as REPLACED below,
-                        // although it may be a canary that still gets requests.
+                        // A running version that is on hold may be a canary that still gets requests. Do not report it
+                        // as REPLACED.
                         .filter(mark -> mark.kind() != Mark.Kind.HELD
                                 || plan.entry(version).isEmpty())
                         .ifPresent(mark -> remembered.put(

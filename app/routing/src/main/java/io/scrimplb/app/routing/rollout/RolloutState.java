@@ -12,14 +12,13 @@ import java.util.function.BinaryOperator;
 import java.util.stream.Stream;
 
 /**
- * The replicated rollout state of an application. Each part is a last-writer-wins register with its own timestamp, so a
- * decision on one side of a partition does not undo an unrelated decision on the other side. Timestamps are
- * milliseconds of the hybrid logical clock.
+ * The replicated rollout state of an application. Each part has its own timestamp and is merged separately, so
+ * unrelated changes survive a network partition. Timestamps are milliseconds from the hybrid logical clock.
  *
  * @param decidedAt the timestamp of the latest operator decision, or 0
- * @param marks the held and replaced versions; at most {@link #MAX_MARKS}
- * @param rollBacks the rolled-back versions; at most {@link #MAX_MARKS}. They are stored separately so that no other
- *     mark can overwrite a rollback
+ * @param marks the versions that are on hold or replaced; at most {@link #MAX_MARKS}
+ * @param rollBacks the rolled-back versions; at most {@link #MAX_MARKS}. A separate map keeps other decisions from
+ *     overwriting a rollback
  */
 public record RolloutState(
         long decidedAt,
@@ -28,8 +27,8 @@ public record RolloutState(
         SortedMap<ApplicationVersion, Mark> marks,
         SortedMap<ApplicationVersion, Mark> rollBacks) {
     /**
-     * The value of {@code Choice.since} when the current version is only a guess. It is the latest possible time, so a
-     * guess loses when load balancers compare whose version has been current longest.
+     * The timestamp stored in {@code Choice.since} if the current version was guessed. The earliest timestamp wins when
+     * load balancers disagree, so a guess has the lowest priority.
      */
     static final long GUESSED = Long.MAX_VALUE;
 
@@ -49,17 +48,17 @@ public record RolloutState(
     public static final RolloutState UNKNOWN = first(ApplicationVersion.NONE, GUESSED);
 
     /**
-     * Which version is current, and since when. Other versions get requests only if they are compatible with it.
+     * Records which version is current. Only that version and compatible versions get requests.
      *
-     * @param at when a promotion or rollback last set the current version, or 0. A failover does not change it
-     * @param since when the version became current, or {@link #GUESSED} if it was picked only for being the lowest
-     *     known version
+     * @param at the time of the last promotion or rollback, or 0. Failovers do not change it
+     * @param since when the version became current, or {@link #GUESSED} if the version is just a default
      */
     public record Choice(ApplicationVersion version, long at, long since) {
         /**
-         * Decides who is right when load balancers disagree about the current version. The later promotion or rollback
-         * wins. On a tie, the version that has been current longer wins, so that one load balancer with a network
-         * problem cannot make the whole cluster fail over.
+         * Resolves disagreements about the current version. The most recent promotion or rollback takes precedence.
+         *
+         * <p>Ties go to the version that became current first. That way, if one poorly connected load balancer fails
+         * over, the others do not follow.
          */
         static final Comparator<Choice> BETTER = Comparator.comparingLong(Choice::at)
                 .thenComparing(Choice::since, Comparator.reverseOrder())
@@ -70,9 +69,9 @@ public record RolloutState(
     public record Step(ApplicationVersion canary, int passed, long at) {}
 
     /**
-     * Records that a version was put on hold, replaced or rolled back, or that such a decision was cancelled.
+     * A decision to pause, replace or roll back a version, or to cancel an earlier decision.
      *
-     * @param why who made the decision or what was measured, worded to follow "because"
+     * @param why the user action or measurement that led to the decision, phrased to follow the word "because"
      * @param automatic whether this is an automatic rollback
      */
     public record Mark(Kind kind, String why, long at, boolean automatic) {
@@ -81,15 +80,15 @@ public record RolloutState(
         }
 
         /**
-         * The kinds of decision about a version. The constants are in failover order: a version on hold, for example,
-         * is tried before one that was replaced.
+         * The possible decisions about a version. Failover tries versions in the order of these constants, for example
+         * {@code HELD} before {@code REPLACED}.
          */
         public enum Kind {
             /** A tombstone that cancels earlier decisions about the version. */
             LIFTED,
             /**
-             * An operator has paused the version's rollout. A canary keeps its percentage of the clients, and any other
-             * version gets none.
+             * An operator has paused this version's rollout. A canary keeps its current percentage of clients, and any
+             * other version gets no clients.
              */
             HELD,
             /** Another version was promoted. */
@@ -101,8 +100,8 @@ public record RolloutState(
 
     public RolloutState {
         marks = newest(marks, LATER_MARK);
-        // Limit the number of stored rollbacks. Evict the tombstones (LIFTED) first, because every manual promotion
-        // adds one. Evict automatic rollbacks next, so that they cannot push out one that an operator ordered.
+        // Limit the number of rollback records. Evict cancellations (LIFTED) first, then automatic rollbacks, then
+        // manual rollbacks. Cancellations accumulate with every manual promotion and must not push out real rollbacks.
         rollBacks = newest(
                 rollBacks,
                 Comparator.comparing(Mark::kind)
@@ -157,8 +156,8 @@ public record RolloutState(
     }
 
     /**
-     * Returns whether an operator has approved {@code version} later than the timestamp {@code after}. Promoting it,
-     * resuming it and rolling back to it all count as approval.
+     * Returns whether an operator has approved the version since the given timestamp. A promotion, a resumed rollout
+     * and a rollback to this version all count as approval.
      */
     public boolean isAskedFor(ApplicationVersion version, long after) {
         Mark mark = marks.get(version);
@@ -190,8 +189,8 @@ public record RolloutState(
     }
 
     /**
-     * Merges two states, keeping the later decision about each version and the later canary step. The current version
-     * is not merged, because choosing it requires knowing which versions are running.
+     * Merges two states, keeping the latest decision about each version and the latest canary step. The current version
+     * is not merged. The caller must choose it based on which versions are running.
      */
     RolloutState merge(RolloutState other) {
         return new RolloutState(
@@ -214,8 +213,7 @@ public record RolloutState(
     }
 
     /**
-     * Returns a state in which {@code version} is current although it was not promoted, for example because the
-     * previous version has stopped.
+     * Returns a copy with a new current version. Used when a version takes over without a promotion, as in a failover.
      */
     RolloutState takenOverBy(ApplicationVersion version, Instant now) {
         if (isGuess()) {
@@ -229,8 +227,8 @@ public record RolloutState(
     /**
      * Returns a copy that records how many steps a canary has passed.
      *
-     * @param at the timestamp of the operator's decision. Pass 0 for an automatic step, so that it loses to any
-     *     concurrent operator decision
+     * @param at the timestamp of the operator's decision. For an automatic step, pass 0, so that a concurrent operator
+     *     decision takes precedence
      */
     RolloutState withStep(ApplicationVersion version, int passed, long at) {
         return new RolloutState(

@@ -7,10 +7,10 @@ import java.util.Optional;
 /**
  * The rollout status of an application.
  *
- * @param progress a sentence that explains why the canary's automatic rollout has not advanced; empty if there is no
- *     automatic rollout
- * @param remembered what is recorded about each version, such as that it was rolled back, by version string. Stopped
- *     versions are included, because the record applies again if they restart
+ * @param progress a sentence that explains what the automatic rollout is waiting for; empty if there is no automatic
+ *     rollout
+ * @param remembered the saved state of each version, such as "rolled back". Stopped versions are included, because they
+ *     keep their state when they restart
  */
 public record RolloutStatus(RolloutPlan plan, Optional<String> progress, Map<String, VersionState> remembered) {
     public static final RolloutStatus NONE = new RolloutStatus(RolloutPlan.NONE, Optional.empty(), Map.of());

@@ -18,15 +18,15 @@ import java.util.stream.Stream;
 /** One load balancer's view of the rollouts of all applications. Not thread-safe, except for {@link #isActive}. */
 public final class Rollouts {
     /**
-     * Maximum number of rollouts kept for applications that no backend currently announces here. At the limit, those
-     * with the most recent operator decisions are kept.
+     * Maximum number of rollouts to remember for applications that currently have no backend. Rollouts with recent
+     * operator decisions have priority.
      */
     static final int MAX_EXPECTED = 1_000;
 
     private final Map<String, Rollout> known = new HashMap<>();
 
     /**
-     * For each rollout in {@link #known} whose application is not registered here, how long the application has been
+     * The applications that have a rollout but currently no backend. Each value is how long the application has been
      * missing.
      */
     private final Map<String, Duration> expected = new HashMap<>();
@@ -38,7 +38,7 @@ public final class Rollouts {
     /** Supplies request measurements and endpoint health for each version. */
     @FunctionalInterface
     public interface Traffic {
-        /** Returns a sample of the requests to a version that have finished since the previous tick. */
+        /** Returns a version's request statistics since the previous tick. Only finished requests count. */
         VersionSample take(String application, ApplicationVersion version);
 
         /**
@@ -54,7 +54,7 @@ public final class Rollouts {
             return true;
         }
 
-        /** Returns whether this load balancer has found that none of a version's endpoints can serve. */
+        /** Returns whether all of a version's endpoints are down, as seen from this load balancer. */
         default boolean hasStopped(String application, ApplicationVersion version) {
             return false;
         }
@@ -65,8 +65,8 @@ public final class Rollouts {
         }
 
         /**
-         * Sends a test request to the versions of {@code application} that are in use. A failure shows in {@link
-         * #hasStopped}, and a response in {@link #takeProbeAnswer}.
+         * Sends a test request to the application's active versions. To get the result, check {@link #takeProbeAnswer}
+         * for success and {@link #hasStopped} for failure.
          */
         default void probe(String application) {}
 
@@ -75,7 +75,11 @@ public final class Rollouts {
             return false;
         }
 
-        /** @param listener runs on any thread when a version may have stopped, or has answered a probe; must not block */
+        /**
+         * Registers a listener that is called when a version may have stopped or has answered a probe.
+         *
+         * @param listener may run on any thread and must not block
+         */
         default void onNews(Runnable listener) {}
     }
 
@@ -88,10 +92,10 @@ public final class Rollouts {
     }
 
     /**
-     * Starts or ends the period in which a newly joined load balancer waits to hear which versions its peers use. It
-     * does not start using any new version during that time.
+     * Pauses or resumes the activation of new versions. A load balancer pauses right after joining the cluster, until
+     * it knows which versions its peers use.
      *
-     * @param waits true when the wait begins, false when it ends
+     * @param waits true to pause, false to resume
      */
     public void asking(boolean waits) {
         asking = waits;
@@ -139,9 +143,9 @@ public final class Rollouts {
         known.put(application, rollout);
         expected.put(application, Duration.ZERO);
         if (expected.size() > MAX_EXPECTED) {
-            // The table is full. Evict a rollout without operator decisions if there is one, otherwise the one with the
-            // oldest decision. This keeps a tenant from erasing an operator's promotion or rollback by creating many
-            // rollouts.
+            // The table is full, so evict a rollout. Prefer a rollout that no operator has promoted or rolled back, so
+            // that a tenant cannot erase those decisions by flooding the table. As a last resort, evict the oldest
+            // decision.
             String least = Collections.min(
                     expected.keySet(),
                     Comparator.comparing(
@@ -272,7 +276,7 @@ public final class Rollouts {
         return messages(Rollout::isWorthSharing).toList();
     }
 
-    /** Returns the state that could not be reconstructed after a restart, sorted by application. */
+    /** Returns the rollout states that must be saved to survive a restart, sorted by application. */
     public List<RolloutMessage> toSave() {
         return messages(Rollout::isWorthKeeping)
                 .map(message -> new RolloutMessage(message.application(), message.state()))

@@ -33,8 +33,8 @@ public record VersionSample(long requests, long failures, LatencyDistribution la
     }
 
     /**
-     * Returns the failure rate from 0 to 1, or 0 if there were no requests. The rate is capped because a failure may be
-     * counted before its request finishes.
+     * Returns the fraction of requests that failed, or 0 if there were no requests. The result is capped at 1, because
+     * the failure counter can briefly run ahead of the request counter.
      */
     double failureShare() {
         return requests == 0 ? 0 : Math.min(1, (double) failures / requests);

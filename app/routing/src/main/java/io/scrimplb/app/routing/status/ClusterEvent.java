@@ -60,8 +60,8 @@ public record ClusterEvent(
         }
 
         /**
-         * Returns the event target for a problem. The label is the application's name if the problem concerns an
-         * application. Otherwise it is the problem's summary, which is more readable than the subject's internal name.
+         * Returns the event target for a problem. An application's problem is labelled with the application name. Any
+         * other problem is labelled with its summary.
          */
         public static Target of(Problem problem) {
             return problem.subject().isApplication()

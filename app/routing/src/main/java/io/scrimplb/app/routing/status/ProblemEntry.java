@@ -51,8 +51,10 @@ public record ProblemEntry(
     }
 
     /**
-     * Returns a copy that lists the load balancers reporting the problem and the earliest time at which it was
-     * detected.
+     * Returns a copy that records who reported the problem.
+     *
+     * @param names the load balancers that reported the problem
+     * @param earliest when the problem was first detected
      */
     public ProblemEntry withReporters(List<String> names, Instant earliest) {
         return new ProblemEntry(
@@ -63,7 +65,7 @@ public record ProblemEntry(
         return severity == Problem.Severity.ERROR;
     }
 
-    /** Converts this entry to a problem, keeping the texts rendered by the reporting process. */
+    /** Converts this entry to a problem. The summary, message and hint are copied unchanged. */
     public Problem toProblem() {
         return new ProblemCode.Received(code, severity, subject.kind(), condition)
                 .about(subject.name(), summary, message, hint)

@@ -64,8 +64,8 @@ public record Status(
     }
 
     /**
-     * Returns the members to list as machines. A backend is omitted if it is {@linkplain #backendBeside shown together
-     * with a load balancer}.
+     * Returns the members to list as machines. A backend that shares a load balancer's machine is omitted; see {@link
+     * #backendBeside}.
      */
     public List<MemberStatus> machines() {
         List<MemberStatus> machines = new ArrayList<>(members);
@@ -76,8 +76,8 @@ public record Status(
     }
 
     /**
-     * Returns the name to display for a member, which is normally its machine's name. If another member has the same
-     * role and machine name, returns the member's unique name instead.
+     * Returns a member's display name, which is normally the host name. Members that share both a role and a host name
+     * are shown by their unique member names instead.
      */
     public String displayName(MemberStatus member) {
         String host = ClusterIdentity.displayName(member.host());

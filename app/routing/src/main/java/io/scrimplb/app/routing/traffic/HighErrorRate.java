@@ -24,10 +24,10 @@ public final class HighErrorRate {
     /** The fraction of failed requests at which an application is reported as failing. */
     public static final double FAILING = 0.03;
 
-    /** An application with fewer errors per second than this is not reported, however few requests it gets. */
+    /** Minimum number of errors per second for an application to be reported as failing. */
     public static final double FEWEST = 0.2;
 
-    /** Number of errors in the last few seconds required to raise a new problem. */
+    /** The minimum number of recent errors before an application is first reported as failing. */
     static final int FIRST_ERRORS = 3;
 
     /**
@@ -36,28 +36,28 @@ public final class HighErrorRate {
      */
     static final Duration UNREFUTED = Duration.ofMinutes(1);
 
-    /** How long an application is ignored after an outage, because its rates still include the outage's errors. */
+    /**
+     * How long to ignore an application's error rate after an outage. During this time, the rate still reflects the
+     * outage.
+     */
     static final Duration AFTER_OUTAGE = Duration.ofSeconds(10);
 
-    /** The fraction of all errors that an endpoint must cause to be identified as their source. */
+    /** An endpoint is blamed only if it causes at least this fraction of the application's errors. */
     private static final double BLAMED = 0.8;
 
     /**
-     * An endpoint that causes nearly all of an application's errors is reported once it fails more than this fraction
-     * of its own requests. This catches one bad endpoint among many, where the overall error rate stays low.
+     * The failure rate above which a single endpoint is reported, even if the application's overall error rate is low.
+     * The endpoint must also cause nearly all of the application's errors.
      */
     private static final double SICK = 0.1;
 
     /**
-     * Errors are blamed on one endpoint only if the other endpoints together get at least this fraction of the
-     * requests. With less traffic, there is too little evidence that they do better.
+     * An endpoint is blamed for errors only if the other endpoints get enough traffic for a fair comparison. This
+     * constant is their minimum combined fraction of all requests.
      */
     private static final double COMPARED = 0.1;
 
-    /**
-     * Errors are blamed on one endpoint only if its failure rate is at least this many times that of the others. If all
-     * fail equally, the cause is elsewhere.
-     */
+    /** An endpoint is blamed only if its failure rate is at least three times that of the other endpoints. */
     private static final double WORSE = 3;
 
     /** Requests and errors per second. */
@@ -87,9 +87,10 @@ public final class HighErrorRate {
     }
 
     /**
-     * Passes each application whose error rate is too high to {@code to}, together with a problem that describes it.
+     * Finds the applications whose error rate is too high.
      *
-     * @param down names of the applications to skip, because they are already reported as down
+     * @param down the names of applications that are already reported as down; these are skipped
+     * @param to receives each application found and its problem
      */
     public void find(
             List<ApplicationStatus> applications,
@@ -139,11 +140,12 @@ public final class HighErrorRate {
     }
 
     /**
-     * Returns whether to keep the problem {@code before}, which blames one endpoint, instead of {@code now}, which
-     * blames none.
+     * Returns whether to keep blaming the same endpoint, even though the new report names none. A report names no
+     * endpoint when there is too little traffic to compare endpoints. The blame is kept if all errors still come from
+     * the same endpoint.
      *
-     * <p>Blaming an endpoint requires a comparison with the others, which often have too few requests for that. To keep
-     * the report stable, an endpoint stays blamed as long as it is the only one with errors.
+     * @param before the previous report
+     * @param now the new report
      */
     static boolean keepsBlame(
             Problem before, Problem now, ApplicationStatus application, Function<EndpointStatus, Rates> rates) {

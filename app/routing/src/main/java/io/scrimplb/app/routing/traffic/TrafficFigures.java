@@ -51,7 +51,7 @@ public record TrafficFigures(
                 Optional.empty());
     }
 
-    /** Sums figures created by {@link #forMerging}, and returns the total in the form sent to API clients. */
+    /** Adds up several results of {@link #forMerging}. The total is formatted for API clients. */
     public static TrafficFigures sum(Iterable<TrafficFigures> parts) {
         TrafficStats sum = new TrafficStats();
         for (TrafficFigures part : parts) {

@@ -14,7 +14,10 @@ public record TrafficLoad(double requestsPerSecond, long inFlight, double p99Sec
     /** The key for the total traffic in the result of {@link #measure}. */
     public static final String TOTAL = "";
 
-    /** Returns the traffic of the given applications by name, plus the overall traffic under {@link #TOTAL}. */
+    /**
+     * Returns a map from application name to traffic. An extra entry with the key {@link #TOTAL} holds the overall
+     * traffic.
+     */
     public static Map<String, TrafficLoad> measure(TrafficCounters traffic, List<String> applications) {
         TrafficSample sample = new TrafficSample(traffic, System.nanoTime());
         Map<String, TrafficStats> all = sample.all();

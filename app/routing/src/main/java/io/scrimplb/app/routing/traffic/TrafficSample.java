@@ -124,8 +124,8 @@ public final class TrafficSample {
     }
 
     /**
-     * Returns whether an application has never had a request. This is true of most applications in a large cluster, and
-     * skipping them saves kilobytes of allocation each.
+     * Returns whether an application has never had a request. Unused applications are common in a large cluster, so
+     * they share one empty statistics object to save memory.
      */
     private boolean isUnused(String name) {
         for (RequestCounters counters : requests.getOrDefault(name, List.of())) {
@@ -142,10 +142,7 @@ public final class TrafficSample {
         return counters == null || counters.requests() == 0;
     }
 
-    /**
-     * Makes an application's requests count as slow from a duration of {@code nanos}. Does nothing if {@code nanos} is
-     * 0.
-     */
+    /** Sets an application's threshold for slow requests. Does nothing if {@code nanos} is 0. */
     public void slowFrom(String application, long nanos) {
         if (nanos > 0) {
             requests.getOrDefault(application, List.of()).forEach(counters -> counters.setSlow(nanos));

@@ -33,16 +33,18 @@ public final class ApplicationAddresses {
     private static final InetAddress LOOPBACK = IpLiteral.parse("127.0.0.1").orElseThrow();
     private static final InetAddress LOOPBACK6 = IpLiteral.parse("::1").orElseThrow();
 
-    /** Size of the number with which a load balancer tells a tunnel which host, such as a container, to connect to. */
+    /**
+     * Size of a host number. A load balancer sends this number through a tunnel to select the target host, such as a
+     * container.
+     */
     private static final int HOST_NUMBER_BITS = 48;
 
     /**
      * The destinations in the backend's current announcement.
      *
-     * @param ports the TCP ports of the endpoints on the backend's own host
-     * @param udpPorts the UDP ports of such endpoints
-     * @param own the endpoints that have their own IP address, such as containers, keyed by how a load balancer asks
-     *     for them through the tunnel
+     * @param ports the announced TCP ports on the backend's host
+     * @param udpPorts the announced UDP ports on the backend's host
+     * @param own the endpoints with an IP address of their own, such as containers
      */
     private record Announced(
             List<InetAddress> hosts,
@@ -56,8 +58,8 @@ public final class ApplicationAddresses {
     private final Role role;
 
     /**
-     * Whether a load balancer runs on this machine. Starts as true, so that an announcement made before the first
-     * cluster view also works for a local load balancer.
+     * Whether a load balancer runs on this machine. To be safe, this is assumed to be true until the first cluster view
+     * arrives.
      */
     private volatile boolean besideLoadBalancer = true;
 
@@ -67,8 +69,8 @@ public final class ApplicationAddresses {
 
     /**
      * @param configured the value of {@code advertise-address}
-     * @param admin this backend's admin address. It must never be exposed as an application, because it accepts
-     *     loopback connections without a token
+     * @param admin the address of this backend's admin API. The API needs no token on loopback connections, so this
+     *     address must never be exposed as an application
      */
     public ApplicationAddresses(
             Role role, Optional<InetAddress> configured, Supplier<Optional<InetSocketAddress>> admin) {
@@ -125,9 +127,10 @@ public final class ApplicationAddresses {
     }
 
     /**
-     * Works out from the load balancers' {@code addresses} whether one of them runs on this machine.
+     * Records whether any load balancer runs on this machine.
      *
-     * @return whether the answer has changed, in which case the applications' addresses must be recomputed
+     * @param addresses the addresses of all load balancers
+     * @return true if the answer has changed, so that the applications' addresses must be recomputed
      */
     public boolean loadBalancersAt(Set<InetAddress> addresses) {
         boolean before = besideLoadBalancer;
@@ -186,8 +189,8 @@ public final class ApplicationAddresses {
     }
 
     /**
-     * Returns the addresses to try when a load balancer asks the tunnel for a connection to {@code asked}. The list is
-     * empty if this backend does not currently offer that destination.
+     * Resolves a requested tunnel target to the addresses to try. Returns an empty list if this backend has not
+     * announced the target.
      */
     List<InetSocketAddress> offered(TunnelTarget asked) {
         Announced now = announced;
@@ -227,7 +230,7 @@ public final class ApplicationAddresses {
         return admin.get().filter(address -> address.getPort() == port).isPresent();
     }
 
-    /** Returns a problem for each announced port that cannot be tunnelled because it is the admin port. */
+    /** Reports a problem if an application is announced on the admin port. Tunnels never connect to that port. */
     public List<Problem> problems() {
         Announced now = announced;
         return now.ports().stream()

@@ -29,15 +29,14 @@ import java.util.function.Supplier;
 /** Maintains a tunnel from a backend or child load balancer to each load balancer in its cluster view. Thread-safe. */
 public final class OutboundTunnels implements AutoCloseable {
     /**
-     * How long to keep reconnecting the tunnel to a load balancer that has left the cluster. After a network outage,
-     * this restores traffic sooner than waiting for the load balancer to rejoin.
+     * How long to keep retrying a tunnel after its load balancer leaves the cluster. After a network outage, the tunnel
+     * can then carry traffic even before the load balancer rejoins.
      */
     private static final Duration ABSENT_FOR = Duration.ofMinutes(10);
 
     /**
-     * How long a stopping backend keeps its tunnels open for last-moment requests, which began after the load balancers
-     * had reported none in flight. The wait is short because it prolongs a restart, during which new requests are
-     * queued.
+     * How long tunnels stay open after a drain, in case a request slipped in at the last moment. A longer wait would
+     * slow down restarts.
      */
     private static final Duration LAST_REQUESTS = Duration.ofSeconds(3);
 
@@ -48,13 +47,12 @@ public final class OutboundTunnels implements AutoCloseable {
     /** The addresses of the load balancers in the cluster, by member ID. Guarded by {@code this}. */
     private Map<String, InetSocketAddress> present = Map.of();
 
-    /** When each absent load balancer left the cluster, by address. Guarded by {@code this}. */
+    /** Maps the address of each absent load balancer to its departure time. Guarded by {@code this}. */
     private final Map<InetSocketAddress, Instant> absent = new HashMap<>();
 
     /**
-     * @param destinations resolves a target requested by a load balancer; must not block
-     * @param admin this process's admin address. Tunnels never connect to it, or to the admin address of another
-     *     process
+     * @param destinations resolves the targets that load balancers request; must not block
+     * @param admin supplies this process's admin address. Tunnels refuse to connect to any admin address
      */
     public OutboundTunnels(
             TunnelPort port,
@@ -101,10 +99,7 @@ public final class OutboundTunnels implements AutoCloseable {
         agent.follow(wanted);
     }
 
-    /**
-     * Returns whether this agent opened the TCP connection between the given addresses, to relay a tunnel stream to an
-     * application.
-     */
+    /** Returns whether the TCP connection with the given addresses was opened by one of these tunnels. */
     public boolean hasDialled(InetSocketAddress from, InetSocketAddress to) {
         return agent.hasDialled(from, to);
     }
@@ -125,8 +120,8 @@ public final class OutboundTunnels implements AutoCloseable {
     }
 
     /**
-     * Returns a problem for each tunnel that has been down for several seconds, provided that its load balancer is
-     * still in the cluster.
+     * Reports the tunnels that have been down for several seconds. Tunnels to load balancers outside the cluster are
+     * ignored.
      */
     public List<Problem> problems() {
         return problems(Instant.now());
@@ -150,7 +145,7 @@ public final class OutboundTunnels implements AutoCloseable {
         drain(Duration.ZERO);
     }
 
-    /** Waits for the remaining requests to finish, for up to {@code limit} or a few seconds, whichever is longer. */
+    /** Waits for the remaining requests to finish. A time limit below three seconds is raised to three seconds. */
     public boolean drain(Duration limit) {
         return agent.drain(limit.compareTo(LAST_REQUESTS) > 0 ? limit : LAST_REQUESTS);
     }

@@ -9,14 +9,12 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * Chooses between the tunnel and a direct connection for each endpoint of one backend. Not thread-safe.
+ * Decides, for each endpoint of a backend, whether to connect directly or through the tunnel. Not thread-safe.
  *
- * <p>An endpoint starts on the tunnel. It switches once a test connection (a probe) reaches it directly, and switches
- * back if it responds only through the tunnel. Other endpoints do not switch with it, because a switch changes an
- * endpoint's address and discards its state.
+ * <p>Every endpoint uses the tunnel until a direct probe succeeds. After that, it is probed only while its requests are
+ * failing. If it then responds only through the tunnel, it switches back.
  *
- * <p>A directly reachable endpoint is probed again only while its requests are failing. This spares the application
- * needless connections.
+ * <p>Switching changes an endpoint's address and resets its state.
  *
  * @param <E> the type that identifies an endpoint
  */
@@ -25,8 +23,8 @@ final class PathChoice<E> {
     static final int MAX_PROBED = 32;
 
     /**
-     * The interval between test connections to one endpoint. It grows while the endpoint stays on the tunnel. It
-     * remains at the minimum for a directly connected endpoint whose requests are failing.
+     * The interval between test connections to one endpoint. For a tunneled endpoint, the interval grows after each
+     * test. For a direct endpoint, it stays at the minimum.
      */
     private static final Backoff PAUSE = Backoff.ofMillis(2_000, 30_000);
 
@@ -92,8 +90,9 @@ final class PathChoice<E> {
     }
 
     /**
-     * Records the result of a test connection, and returns whether it switches the endpoint from the tunnel to direct
-     * connections or back.
+     * Records the result of a test connection.
+     *
+     * @return whether the endpoint has now switched between tunneled and direct connections
      */
     boolean answered(E endpoint, Answer answer) {
         Way way = ways.get(endpoint);

@@ -17,21 +17,24 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
- * Assigns each tunnelled backend a {@link TunnelAddress}, a synthetic IP address that stands for its tunnel. Not
- * thread-safe.
+ * Assigns a synthetic IP address to each tunneled backend; see {@link TunnelAddress}. Not thread-safe.
  *
- * <p>The address is a hash of the backend's rights, name and real address, so it is the same on all load balancers and
- * across restarts. Anything that refers to an endpoint by address, such as a sticky cookie or an operator's override,
- * thus stays valid.
+ * <p>Sticky cookies and operator overrides identify endpoints by address, so the address must be the same on all load
+ * balancers and across restarts. It is derived from a hash of the backend's permissions, name and real address.
  *
- * <p>A backend that leaves the cluster keeps its address until another backend needs it, because its tunnel may still
- * work.
+ * <p>A tunnel may keep working after its backend leaves the cluster, so addresses are reclaimed only when needed.
  */
 final class TunnelAddresses {
-    /** Maximum number of backends with tunnels. At the limit, a departed backend is evicted. */
+    /**
+     * Maximum number of backends with tunnels. At the limit, a new backend replaces a backend that has left the
+     * cluster.
+     */
     static final int MAX_BACKENDS = 1_000;
 
-    /** Maximum number of tunnelled backends with identical token rights. Each backend costs a few hundred kilobytes. */
+    /**
+     * Maximum number of tunneled backends per join token. Tokens with the same permissions share the limit. Each
+     * backend uses a few hundred kilobytes of memory.
+     */
     static final int MAX_OF_ONE_TOKEN = 50;
 
     private record Holder(Member member, InetAddress address, Claims rights) {}
@@ -42,8 +45,8 @@ final class TunnelAddresses {
     private final Map<String, Holder> holders = new LinkedHashMap<>();
 
     /**
-     * @param removed called when a backend loses its address, with that backend's {@link TunnelPort#holder} value. It
-     *     is not called when a backend restarts and gets the same address again
+     * @param removed receives the id (see {@link TunnelPort#holder}) of each backend that loses its address. A backend
+     *     that restarts and keeps its address is not reported
      */
     TunnelAddresses(Consumer<String> removed) {
         this.removed = removed;
@@ -62,8 +65,8 @@ final class TunnelAddresses {
         }
         InetAddress usual = hash(describe(rights) + '\n' + backend.name() + '\n' + AddressText.of(backend.address()));
         Predicate<Holder> alike = holder -> describe(holder.rights()).equals(describe(rights));
-        // If a departed backend has this address, assume that it was this backend's previous run and reuse the address.
-        // The token rights must match, or the new backend could receive another tenant's requests.
+        // If this backend has restarted, its previous process may still hold the address. Reclaim it. The permissions
+        // must match, so that one tenant cannot take over another tenant's address.
         holders.entrySet()
                 .removeIf(last -> last.getValue().address().equals(usual)
                         && alike.test(last.getValue())

@@ -25,7 +25,7 @@ import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** A load balancer's state for one cluster member that requests a tunnel. Modified by {@link TunnelledBackends}. */
+/** The state that a load balancer keeps for each tunnelled backend. Modified by {@link TunnelledBackends}. */
 final class TunnelledBackend {
     private static final InetAddress LOOPBACK = IpLiteral.parse("127.0.0.1").orElseThrow();
 
@@ -55,7 +55,7 @@ final class TunnelledBackend {
     private Optional<InetAddress> direct = Optional.empty();
 
     /**
-     * The backend's container networks that this load balancer can reach directly. Empty unless both run on the same
+     * The backend's container networks that this load balancer can reach directly. Empty if the backend is on another
      * machine.
      */
     private Set<AddressRange> sharedNetworks = Set.of();
@@ -82,18 +82,15 @@ final class TunnelledBackend {
         path.endpoints(candidates);
     }
 
-    /**
-     * Returns whether this backend belongs to the operator and runs on the load balancer's machine. A loopback address
-     * in {@code direct} proves the latter, because {@code findDirectAddress} returns one only for a local backend.
-     */
+    /** Returns whether this backend belongs to the operator and runs on the load balancer's machine. */
     private boolean isOperatorOnThisHost() {
         return facts.claims().isOperator()
                 && direct.filter(InetAddress::isLoopbackAddress).isPresent();
     }
 
     /**
-     * Returns the announced container networks in which this process has an address. This excludes the networks of a
-     * backend in a separate network namespace.
+     * Returns the container networks that this process shares with the backend. An announced network counts as shared
+     * if it contains one of this process's addresses.
      */
     private Set<AddressRange> findSharedNetworks() {
         Set<AddressRange> networks = new HashSet<>();
@@ -111,9 +108,8 @@ final class TunnelledBackend {
     }
 
     /**
-     * Returns whether an endpoint is a container in a network that this load balancer shares with the backend. Such an
-     * endpoint needs neither a probe nor the tunnel, because the backend runs on this machine and has already reached
-     * the container.
+     * Returns whether the endpoint is in a container network that this load balancer is also attached to. Such an
+     * endpoint is directly reachable, so it needs no probe or tunnel.
      */
     private boolean isInSharedNetwork(Application application) {
         NamedEndpoint endpoint = application.endpoint();
@@ -143,8 +139,8 @@ final class TunnelledBackend {
     }
 
     /**
-     * Returns the direct and the tunnelled address of an endpoint, if a test connection should decide between them.
-     * Returns empty if the choice is fixed. For example, a direct UDP path cannot be tested.
+     * Returns the two ways to reach an endpoint, directly and through the tunnel, so that a probe can choose between
+     * them. Returns empty if there is nothing to probe, as with UDP.
      */
     private Optional<Ways> ways(Application application) {
         String own = application.host();
@@ -158,11 +154,11 @@ final class TunnelledBackend {
     }
 
     /**
-     * Returns whether the announced endpoint address {@code host} leads to the same place from this load balancer as
-     * from the backend. Not every address does: 172.17.0.2 is a different container on each machine.
+     * Returns whether the {@code host} address refers to the same machine here as on the backend. A container address
+     * such as 172.17.0.2 usually does not.
      *
-     * <p>For a tenant, {@code host} must equal {@code backend}, the backend's own address. Otherwise a tenant could
-     * make the load balancer connect to arbitrary hosts.
+     * <p>For a tenant, only the backend's own address is accepted. Otherwise a tenant could make the load balancer
+     * connect to arbitrary hosts.
      */
     private boolean meansTheSame(InetAddress host, InetAddress backend) {
         return host.equals(backend)
@@ -170,8 +166,8 @@ final class TunnelledBackend {
     }
 
     /**
-     * Returns the address at which tunnel mode {@code auto} may try to reach the backend directly. It is never a public
-     * address, because direct requests are not encrypted.
+     * Returns the address to try for direct connections when the tunnel mode is "auto". Public addresses are never
+     * used, because direct connections are unencrypted.
      */
     Optional<InetAddress> directAddress() {
         return direct;
@@ -188,8 +184,8 @@ final class TunnelledBackend {
             return Optional.empty();
         }
         if (HostAddresses.isLocal(own) && HostAddresses.isLocal(seen)) {
-            // A child load balancer on this host always uses the tunnel. Over a direct loopback connection, it could
-            // not distinguish its parent from other local users.
+            // A child load balancer on this host must be reached through its tunnel. The child cannot trust loopback
+            // connections, because any local user can open one.
             boolean child = announcement.applications().stream().anyMatch(one -> one.branch() != null);
             return child ? Optional.empty() : Optional.of(own.isLoopbackAddress() ? own : LOOPBACK);
         }
@@ -200,9 +196,8 @@ final class TunnelledBackend {
     }
 
     /**
-     * Returns the UDP applications on this machine whose application port equals their listen port. The application and
-     * the load balancer then compete for the same port. The registry cannot detect this, because it sees only the
-     * tunnel address.
+     * Finds UDP port conflicts: local applications that use the same port on which the load balancer must listen for
+     * them. The registry misses these conflicts because it sees only tunnel addresses.
      */
     List<Application> atOwnListener() {
         List<Application> same = announcement.applications().stream()
@@ -218,9 +213,8 @@ final class TunnelledBackend {
     }
 
     /**
-     * Returns whether the backend's tunnel connection comes from the address intended for direct connections. This
-     * proves that the address really is the backend's. Proof is needed because a load balancer in another network may
-     * have supplied the address, and a private address can belong to a different machine here.
+     * Returns whether the tunnel really comes from the backend's direct address. This check is needed because we may
+     * have learned the address from another private network. Here, it could belong to a different machine.
      */
     boolean isConfirmedBy(TunnelHub.Ends tunnel) {
         return direct.filter(at -> at.isLoopbackAddress()
@@ -241,8 +235,8 @@ final class TunnelledBackend {
                         .filter(Application::isClosed)
                         .toList());
         if (isAnyDirect()) {
-            // Keep the tunnel mode in the announcement. It tells the registry not to share the direct address with
-            // other load balancers, because only this load balancer has verified that address.
+            // The direct address works from here, but may not work for other load balancers. Keep the tunnel flag,
+            // which stops the registry from sharing the address with them.
             next.announced(
                     member,
                     announcement.via(direct.orElseThrow().getHostAddress(), applications, announcement.tunnel()),

@@ -54,7 +54,7 @@ public final class TunnelledBackends implements MembershipEvents, Feature {
 
     private static final Duration TICK = Duration.ofMillis(500);
 
-    /** While all tunnels and endpoints are working, the backends are checked only once in this many ticks. */
+    /** Number of ticks between backend checks when all tunnels and endpoints are working. */
     private static final int CALM_TICKS = 4;
 
     private static final Logger log = LoggerFactory.getLogger(TunnelledBackends.class);
@@ -176,10 +176,7 @@ public final class TunnelledBackends implements MembershipEvents, Feature {
         }
     }
 
-    /**
-     * Returns the endpoints that may be refusing connections. Endpoints that are merely slow are omitted, because they
-     * do not need probes.
-     */
+    /** Returns the addresses of endpoints that are unreachable or have failed their health checks. */
     private Set<String> failing() {
         return Stream.concat(
                         proxy.failing().stream()
@@ -218,9 +215,8 @@ public final class TunnelledBackends implements MembershipEvents, Feature {
     }
 
     /**
-     * Returns whether a backend has a join token and appears to have the same address as another load balancer. This
-     * can happen if it connects through a port that the other load balancer forwards. The registry would reject that
-     * address, so the backend must keep using its tunnel.
+     * Returns whether a tenant's backend appears to share its IP address with another load balancer, for example
+     * because of port forwarding. Tenants may not use a load balancer's address, so such a backend must use its tunnel.
      */
     private boolean isAtOtherLoadBalancer(TunnelledBackend backend) {
         return backend.hasToken()
@@ -263,8 +259,8 @@ public final class TunnelledBackends implements MembershipEvents, Feature {
     }
 
     /**
-     * Returns problems for backends that are unreachable because they have no working tunnel, or whose tunnel loops
-     * back to this load balancer.
+     * Reports two kinds of problem: a backend is unreachable for lack of a working tunnel, or a tunnel loops back to
+     * this load balancer.
      */
     synchronized List<Problem> problems(Instant now) {
         List<Problem> problems = new ArrayList<>();

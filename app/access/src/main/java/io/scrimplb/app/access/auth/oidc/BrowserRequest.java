@@ -19,7 +19,10 @@ import java.util.Set;
  */
 public final class BrowserRequest {
 
-    /** Only the host itself can set a cookie with this prefix, and only by HTTPS (RFC 6265bis, 4.1.3.2). */
+    /**
+     * A cookie name prefix. Browsers accept such cookies only over HTTPS and only from the exact host (RFC 6265bis,
+     * 4.1.3.2).
+     */
     private static final String HOST_ONLY = "__Host-";
 
     /**
@@ -104,7 +107,7 @@ public final class BrowserRequest {
     }
 
     /**
-     * Returns whether this is a browser navigation, which is the only kind of request that can be redirected to the
+     * Returns whether the browser is navigating to a page. Only such requests can be redirected to the identity
      * provider.
      */
     public boolean navigates() {
@@ -128,8 +131,8 @@ public final class BrowserRequest {
     }
 
     /**
-     * Finds up to {@code limit} cookies whose {@code name=value} text starts with {@code beginning}, and returns the
-     * rest of each text. Over HTTPS, the text must start with {@code __Host-} followed by {@code beginning}.
+     * Finds up to {@code limit} cookies by prefix, and returns the text after the prefix. For example, searching for
+     * "id=" finds "42" in the cookie "id=42". Over HTTPS, the cookie would have to be "__Host-id=42".
      */
     public List<String> cookies(String beginning, int limit) {
         String wanted = (secure ? HOST_ONLY : "") + beginning;

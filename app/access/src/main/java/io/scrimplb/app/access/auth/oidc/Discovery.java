@@ -75,9 +75,8 @@ public record Discovery(
     }
 
     /**
-     * Reads the URL in field {@code name} of the provider's discovery document. The URL must use HTTPS, except that a
-     * provider on this machine may use HTTP on a loopback address. A remote provider may not, because it could then
-     * make the load balancer send requests to local services.
+     * Reads a URL from the provider's discovery document. Plain HTTP is allowed only if both the URL and the provider
+     * are on loopback addresses. This keeps a remote provider from directing requests at local HTTP services.
      */
     private static URI url(JsonNode document, String name, URI issuer) throws IOException {
         try {

@@ -30,12 +30,12 @@ final class IdTokenValidator {
 
     private static final int CLOCK_SKEW_SECONDS = 120;
 
-    /** How long keys are cached, which limits how long a withdrawn key is still accepted. */
+    /** How long to cache the provider's keys. A revoked key may be accepted until the cache expires. */
     private static final Duration KEYS_LIFETIME = Duration.ofMinutes(10);
 
     /**
-     * A token that no cached key can verify causes the provider's keys to be fetched again, in case they were rotated.
-     * This is the minimum interval between such fetches.
+     * Minimum interval between unscheduled fetches of the provider's keys. Such a fetch happens when the cached keys
+     * cannot verify a token, because the provider may have rotated its keys.
      */
     private static final Duration REFETCH_PAUSE = Duration.ofSeconds(10);
 

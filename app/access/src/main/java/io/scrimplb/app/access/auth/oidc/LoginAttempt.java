@@ -10,9 +10,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * What the load balancer must remember while a user is logging in at the OpenID Connect provider. It is sent there in
- * the {@code state} parameter and comes back in the callback. It is encrypted, and valid only for the browser that
- * started the login.
+ * The state of an OpenID Connect login in progress. The load balancer encrypts this record and sends it to the provider
+ * in the {@code state} parameter. The provider returns the parameter in its callback. The record is valid only for the
+ * browser that started the login.
  *
  * @param verifier the PKCE code verifier (RFC 7636)
  * @param created the start time in seconds since the epoch
@@ -26,8 +26,8 @@ public record LoginAttempt(String verifier, long created, String origin, String 
     public static final Duration LIFETIME = Duration.ofHours(1);
 
     /**
-     * Maximum length of the path and query to which the user returns after logging in. They travel inside the
-     * provider's login URL, whose length providers limit.
+     * Maximum length of the return target, which is the path and query to open after the login. The target is embedded
+     * in the login URL, and providers limit the length of that URL.
      */
     private static final int MAX_TARGET_CHARS = 1200;
 

@@ -51,7 +51,10 @@ public final class LoginPages {
         return page(200, null, "Logged out", "<p>You are logged out of this site.</p>" + link("/", "Log in"));
     }
 
-    /** Returns the page for a failed login. It offers a retry link, because a redirect could loop forever. */
+    /**
+     * Returns the page for a failed login. The user must click a link to retry, because retrying automatically could
+     * cause a redirect loop.
+     */
     public static LocalReply failed(String reason, String page) {
         return page(
                 400,

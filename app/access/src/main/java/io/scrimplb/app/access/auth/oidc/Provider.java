@@ -37,9 +37,8 @@ import org.slf4j.LoggerFactory;
 public final class Provider implements AutoCloseable {
 
     /**
-     * Maximum number of authorization codes waiting to be redeemed at the provider. Once the queue is a quarter full,
-     * it accepts only clients that have no code in it yet. This stops a few attackers from filling it with invalid
-     * codes.
+     * The capacity of the queue of authorization codes to redeem. Once the queue is a quarter full, each client is
+     * limited to one code. This keeps a few attackers from filling the queue.
      */
     static final int MAX_WAITING = 128;
 
@@ -206,7 +205,10 @@ public final class Provider implements AutoCloseable {
         return CompletableFuture.failedFuture(new RejectedExecutionException());
     }
 
-    /** Returns whether {@code time} has elapsed since {@code start}, or the clock was set back by that much. */
+    /**
+     * Returns whether the given duration has elapsed since {@code start}. Uses the absolute time difference, in case
+     * the clock was set back.
+     */
     private boolean isOver(Instant start, Duration time) {
         return Duration.between(start, clock.instant()).abs().compareTo(time) >= 0;
     }

@@ -22,14 +22,14 @@ import org.jspecify.annotations.Nullable;
 public record Session(User user, long created, boolean partial, int askedFor) {
 
     /**
-     * Maximum total size of the stored groups. With 820 bytes for the other fields and encryption, the cookie is at
-     * most 3,100 characters, below the browser limit of 4,096.
+     * Maximum total size of the group names in a session cookie. The other fields and encryption add 820 bytes. The
+     * encoded cookie then has at most 3,100 characters; browsers allow 4,096.
      */
     private static final int MAX_GROUP_BYTES = 1500;
 
     /**
-     * If a user has too many groups for the cookie, those that grant access to the requested page are stored first, up
-     * to this number. A few are enough, because the user needs only one of them.
+     * If a user's groups do not all fit in the cookie, those that grant access to the requested page are stored first.
+     * This constant limits their number. It can be small, since one matching group is enough for access.
      */
     private static final int MAX_ASKED_GROUPS = 3;
 
@@ -71,9 +71,8 @@ public record Session(User user, long created, boolean partial, int askedFor) {
     }
 
     /**
-     * Returns whether the user might {@linkplain User#fits satisfy} {@code rule} through a group that did not fit in
-     * the session cookie. If so, the user should log in again, which creates a cookie that gives priority to this
-     * rule's groups.
+     * Returns whether a group required by {@code rule} may have been omitted from the cookie for lack of space. If so,
+     * logging in again can help, because the new cookie will include the required groups first.
      */
     public boolean mayLackGroupOf(AuthSpec rule) {
         return partial

@@ -15,20 +15,18 @@ import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encrypts the sessions and login attempts of one configured OIDC login with AES-GCM. Immutable.
+ * Encrypts OIDC sessions and login attempts with AES-GCM. Each configured login has its own instance. Immutable.
  *
- * <p>The key is derived from the cluster secret, the login name, the issuer, and the client ID and secret. Changing any
- * of these invalidates all sessions.
+ * <p>The key is derived from five inputs: the cluster secret, login name, issuer, client ID and client secret. Changing
+ * any input invalidates all sessions.
  *
- * <p>Every load balancer can derive the key. Backends that joined with a token cannot, because they do not know the
- * cluster secret.
+ * <p>Every load balancer can derive the key. Backends with a join token cannot, because they lack the cluster secret.
  */
 public final class SessionKeys {
 
     /**
-     * Minimum length of the OIDC client secret if there is no cluster secret. In that case, only the client secret
-     * protects the session cookies. If it were short, anybody with a cookie could find it by brute force and forge
-     * sessions.
+     * The minimum length of the OIDC client secret. Applies only if no cluster secret exists, because the cookie key is
+     * then derived from the client secret alone. An attacker could brute-force a short secret and forge sessions.
      */
     public static final int MIN_CLIENT_SECRET_CHARS = 20;
 
@@ -52,8 +50,8 @@ public final class SessionKeys {
         if (secrets.isEmpty() && clientSecret.length() < MIN_CLIENT_SECRET_CHARS) {
             return null;
         }
-        // Increment the number in "login sessions 1" whenever the session format changes. This changes the key, so
-        // other releases reject the cookie instead of misreading it.
+        // The "1" is the version of the session format. Increment it when the format changes. Each version derives a
+        // different key, so incompatible cookies are rejected instead of misread.
         String purpose = String.join(
                 "\n", "login sessions 1", login, config.issuer().toString(), config.clientId(), clientSecret);
         Stream<byte[]> keys = secrets.isEmpty()

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Sessions {
 
-    /** Size of the cache of decrypted session cookies. A typical session takes 1 KB, and the largest about 15 KB. */
+    /** Number of decrypted sessions to cache. A session typically takes 1 KB, and at most about 15 KB. */
     private static final int SLOTS = 256;
 
     /**
@@ -31,8 +31,8 @@ public final class Sessions {
     private static final int NONCE_CHARS = 16;
 
     /**
-     * Maximum number of session cookies examined per request. A browser sends more than one only if a sibling domain
-     * has set them.
+     * Maximum number of session cookies examined per request. There is normally one, but a sibling domain can set more
+     * cookies with the same name.
      */
     private static final int MAX_COOKIES = 3;
 
@@ -56,7 +56,10 @@ public final class Sessions {
     private volatile Generation generation;
     private volatile long checkedSecond;
 
-    /** @param secrets as for {@link SessionKeys#of}; must not block */
+    /**
+     * @param secrets supplies the cluster secrets from which the cookie keys are derived (see {@link SessionKeys#of});
+     *     must not block
+     */
     public Sessions(LoginConfig login, LoginConfig.Oidc config, Supplier<List<ClusterSecret>> secrets, Clock clock) {
         this.login = login;
         this.config = config;
@@ -161,8 +164,8 @@ public final class Sessions {
     }
 
     /**
-     * Returns the user attribute to send in {@code header}. The end of the header's name selects it: for example,
-     * {@code remote-email} gets the email address.
+     * Returns the user attribute to send in a header, based on the suffix of the header's name. For example, {@code
+     * remote-email} gets the email address.
      */
     private static String value(String header, User user) {
         if (header.endsWith("user") || header.endsWith("username")) {

@@ -67,8 +67,8 @@ public record User(String subject, String email, String name, List<String> group
     }
 
     /**
-     * Returns the email address in {@code claims} if the same claims mark it as verified, or an empty string otherwise.
-     * The {@code email_verified} flag is read as text, because some providers send it as a string.
+     * Returns the verified email address from the claims, or an empty string if there is none. Some providers send
+     * {@code email_verified} as a string instead of a boolean, so both forms are accepted.
      */
     private static String verifiedAddress(JsonNode claims) {
         String address = claims.path("email").asText();
@@ -87,8 +87,8 @@ public record User(String subject, String email, String name, List<String> group
     }
 
     /**
-     * Returns whether the user matches one of the rule's email patterns and one of its groups. An empty list matches
-     * every user.
+     * Returns whether the rule admits this user. If the rule lists email patterns, the user must match one. If the rule
+     * lists groups, the user must also belong to one.
      */
     public boolean fits(AuthSpec rule) {
         return fitsAddress(rule) && (rule.groups().isEmpty() || !Collections.disjoint(groups, rule.groups()));

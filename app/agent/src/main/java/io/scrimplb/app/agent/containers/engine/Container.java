@@ -154,9 +154,7 @@ public record Container(
                 : SIGNALS.getOrDefault(text.replaceFirst("^SIG", ""), 15);
     }
 
-    /**
-     * Returns whether the signal tells the container to exit, as opposed to reloading its configuration, for example.
-     */
+    /** Returns whether the signal tells the container to exit. Other signals may only trigger a reload, for example. */
     public boolean endsBy(int signal) {
         return signal == stopSignal
                 || Stream.of("INT", "QUIT", "KILL", "TERM").anyMatch(name -> signal(name) == signal);

@@ -51,7 +51,8 @@ public final class EngineClient implements AutoCloseable {
     static final int MAX_ANSWER_BYTES = 4 << 20;
 
     /**
-     * Response timeout. It allows for a slow engine on a busy machine; an engine that takes longer is considered hung.
+     * How long to wait for a response from the container engine. The timeout is generous because the machine may be
+     * busy.
      */
     private static final Duration ANSWER = Duration.ofSeconds(30);
 
@@ -63,8 +64,8 @@ public final class EngineClient implements AutoCloseable {
     private static final int CONNECT_MILLIS = 1_000;
 
     /**
-     * How long a test connection to a published port must stay open for the container to count as listening. Connecting
-     * proves nothing, because the engine's port forwarder accepts first and hangs up if the container refuses.
+     * How long to watch a test connection to a published port. The engine's port forwarder accepts every connection,
+     * and then hangs up if the container is not listening. The test passes if the connection stays open for this time.
      */
     private static final long FORWARDER_MILLIS = 150;
 

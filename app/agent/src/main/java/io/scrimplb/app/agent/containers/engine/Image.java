@@ -6,17 +6,14 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The labels and variables that containers inherit from an image. The engine copies them into each container and does
- * not report which values the operator has set.
+ * An image's labels and environment variables. These are needed to tell a container's inherited values from the values
+ * that the operator set.
  *
- * @param variables the requested subset of the image's environment variables
+ * @param variables only the variables that the caller asked for
  * @param failure why the image could not be inspected, or empty on success
  */
 public record Image(Map<String, String> labels, Map<String, String> variables, Optional<String> failure) {
-    /**
-     * An image without labels or variables. Used when none of a container's labels and variables should be treated as
-     * inherited.
-     */
+    /** An empty image, from which a container inherits no labels or variables. */
     public static final Image NONE = new Image(Map.of(), Map.of(), Optional.empty());
 
     /**

@@ -13,11 +13,11 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The UDP flows and QUIC connections that a new process inherits. They are transferred in the last step of a handover,
- * because they keep changing until then.
+ * The UDP flows and QUIC connections that a new process inherits. This state changes constantly, so a handover
+ * transfers it last.
  *
- * @param ports the state of each UDP port by address. Code that receives or copies this record must close the
- *     descriptors
+ * @param ports the state of each UDP port, keyed by address. The state includes file descriptors, which must be closed
+ *     by the code that receives or copies this record
  */
 public record DatagramHandover(Map<InetSocketAddress, DatagramState> ports) {
     /** The empty handover, used if the old process has no UDP ports or has died. */
@@ -38,8 +38,10 @@ public record DatagramHandover(Map<InetSocketAddress, DatagramState> ports) {
     }
 
     /**
-     * Receives the old process's UDP state. The message {@code description} lists the ports, and their file descriptors
-     * arrive separately through {@code from}.
+     * Receives the old process's UDP state.
+     *
+     * @param description the message that lists the ports
+     * @param from the socket on which the ports' file descriptors arrive
      */
     static DatagramHandover receive(JsonNode description, DescriptorSocket from) throws IOException {
         int all = 0;

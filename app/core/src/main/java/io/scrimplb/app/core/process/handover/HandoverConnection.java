@@ -37,7 +37,7 @@ final class HandoverConnection implements AutoCloseable {
     static final String ABORT = "abort";
     static final String REASON = "reason";
 
-    /** Maximum bytes of a message. A listener takes about 60, and a UDP flow about 100. */
+    /** Maximum message size. A message needs about 60 bytes per listener and 100 bytes per UDP flow. */
     private static final int MAX_BYTES = 4 << 20;
 
     private static final int READ_BYTES = 4096;
@@ -105,7 +105,7 @@ final class HandoverConnection implements AutoCloseable {
         return receive(type, type, limit);
     }
 
-    /** Like {@link #receive(String, Duration)}, but also accepts and returns a message of type {@code optional}. */
+    /** Waits for a message of either of the two given types. See {@link #receive(String, Duration)}. */
     JsonNode receive(String optional, String type, Duration limit) throws HandoverException {
         JsonNode message = parse(line(limit));
         String found = message.path(TYPE).asText();

@@ -25,17 +25,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The running process's side of the handover protocol, which waits for a replacement process to connect. The protocol
- * is described in the package documentation. Thread-safe.
+ * Waits for a replacement process to connect, and then hands this process's sockets over. See the package documentation
+ * for the protocol. Thread-safe.
  */
 public final class HandoverServer implements AutoCloseable {
     static final String DIRECTORY = "handover";
     static final String SOCKET = "running";
 
     private static final Duration ANSWER = Duration.ofSeconds(10);
-    /** Timeout for the new process to load and warm up, which takes seconds, or longer on a busy machine. */
+    /**
+     * How long the new process may take to load and warm up. A few seconds is typical, but a busy machine needs longer.
+     */
     private static final Duration PREPARATION = Duration.ofMinutes(2);
-    /** Timeout for the new process to become ready. The running process is outside the cluster during this time. */
+    /**
+     * How long to wait for the new process to become ready. The old process has already left the cluster when this wait
+     * begins.
+     */
     private static final Duration START = Duration.ofMinutes(1);
 
     /**
@@ -175,10 +180,9 @@ public final class HandoverServer implements AutoCloseable {
     }
 
     /**
-     * Handles a new process's request to replace this one.
+     * Handles a handover request from a new process.
      *
-     * <p>Returns true only if the handover was rolled back: this process released its ports and files, and then had to
-     * take them back.
+     * @return true if the handover failed partway and this process had to take back its ports and files
      */
     private boolean greet(HandoverConnection connection, JsonNode hello) throws HandoverException {
         Optional<String> obstacle = hello.path("protocol").asInt() == HandoverConnection.PROTOCOL
@@ -213,10 +217,10 @@ public final class HandoverServer implements AutoCloseable {
     }
 
     /**
-     * Waits until the new process asks for the listening sockets, and returns that message.
+     * Waits for the new process to request the listening sockets, and returns the request.
      *
-     * <p>Before that, the new process repeatedly asks whether client requests are queued here for an application that
-     * is being deployed or woken up, because a handover would strand them. This method answers those questions too.
+     * <p>The new process may first ask which applications are being deployed or woken up, because a handover would
+     * strand their waiting clients. This method answers such queries too.
      */
     private JsonNode awaitRequestForSockets(HandoverConnection connection) throws HandoverException {
         while (true) {

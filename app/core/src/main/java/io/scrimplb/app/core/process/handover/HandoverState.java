@@ -40,8 +40,8 @@ public record HandoverState(
     }
 
     /**
-     * Returns the addresses in the order in which their descriptors are sent, TCP before UDP. A receiving process of an
-     * older version knows only the TCP listeners, and expects their descriptors to come first.
+     * Sorts the addresses into sending order, with TCP before UDP. Older Scrimp versions know only TCP listeners, and
+     * expect their descriptors first.
      */
     private static List<ListenAddress> inOrder(Collection<ListenAddress> addresses) {
         return addresses.stream()
@@ -50,8 +50,8 @@ public record HandoverState(
     }
 
     /**
-     * Adds the addresses to {@code message} as two JSON arrays, one for TCP and one for UDP. If {@code name} is {@code
-     * listeners}, for example, they are called {@code listeners} and {@code udp-listeners}.
+     * Adds two JSON arrays to {@code message}. TCP addresses go under the key {@code name}, and UDP addresses under
+     * {@code "udp-" + name}.
      */
     static void writeAddresses(
             ObjectNode message,
@@ -107,8 +107,10 @@ public record HandoverState(
     }
 
     /**
-     * Receives the old process's listening sockets and TLS session keys. The message {@code description} lists them,
-     * and the file descriptors arrive separately through {@code from}.
+     * Receives the old process's listening sockets and TLS session keys.
+     *
+     * @param description the message with the list of listeners and the keys
+     * @param from the socket on which the file descriptors arrive
      */
     static HandoverState receive(JsonNode description, DescriptorSocket from) throws IOException {
         Map<ListenAddress, Integer> counts = new LinkedHashMap<>();

@@ -5,24 +5,24 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The callbacks through which the running process takes part in its own replacement. They may block, and are called one
- * at a time in the order declared here.
+ * Callbacks that run in the old process while a new process takes over. They are called one at a time, in declaration
+ * order, and may block.
  */
 public interface ReplaceableProcess {
     /** Returns the reason why the process cannot be replaced now, or empty if it can. May be called on any thread. */
     Optional<String> obstacle();
 
     /**
-     * Returns whether this process is ready for clients. If so, the new process must also become ready before it takes
-     * over.
+     * Returns whether this process is ready for clients. A ready process is replaced only once its successor is ready
+     * too.
      */
     boolean isReady();
 
     /**
-     * Returns the applications for which requests are queued until a deployment or wake-up finishes.
+     * Returns the applications that are being deployed or woken up and have requests waiting.
      *
-     * <p>The new process delays the handover until this set is empty. Requests still queued at {@link #release} would
-     * never be forwarded.
+     * <p>The new process delays the handover until this set is empty, because the waiting requests could not be
+     * forwarded after {@link #release}.
      */
     Set<String> held();
 
@@ -35,7 +35,7 @@ public interface ReplaceableProcess {
      */
     void keep();
 
-    /** Leaves the cluster and releases the ports and files that cannot be shared, while continuing to serve clients. */
+    /** Leaves the cluster and releases exclusively held ports and files. The process continues to serve clients. */
     void release();
 
     /**

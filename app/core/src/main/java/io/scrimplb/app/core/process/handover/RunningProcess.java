@@ -23,8 +23,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The new process's side of the handover protocol, representing the running process to be replaced. The protocol is
- * described in the package documentation. Not thread-safe.
+ * Represents the old process during a handover. The new process uses this class to run its side of the protocol, which
+ * the package documentation describes. Not thread-safe.
  */
 public final class RunningProcess implements AutoCloseable {
     private static final Duration ANSWER = Duration.ofSeconds(10);
@@ -40,16 +40,16 @@ public final class RunningProcess implements AutoCloseable {
     private static final long SEARCH_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     /**
-     * How long to keep delaying the handover after the old process has finished its last deployment or wake-up. This
-     * gives {@code scrimp deploy} time to fetch its result from the old process.
+     * The pause between the end of a deployment or wake-up and the handover. It gives {@code scrimp deploy} time to
+     * fetch the result from the old process.
      */
     private static final Duration AFTER_HOLD = Duration.ofSeconds(1);
 
     /**
-     * File name of the Unix socket on which this process receives file descriptors.
+     * The file name of the Unix socket for receiving file descriptors.
      *
-     * <p>The name must be no longer than that of the handover socket in the same directory. Otherwise its path could
-     * exceed the kernel's length limit.
+     * <p>Keep this name short, because the kernel limits the length of socket paths. Any name up to the length of the
+     * handover socket's name is safe.
      */
     private static final String OWN_SOCKET =
             Long.toString(ProcessHandle.current().pid());
@@ -181,11 +181,11 @@ public final class RunningProcess implements AutoCloseable {
     }
 
     /**
-     * Delays the handover while the old process has client requests queued for an application that is being deployed or
-     * woken up. Those requests would otherwise never be forwarded; see {@link ReplaceableProcess#held}. Returns early
-     * if the old process exits.
+     * Waits until the old process has finished deploying or waking up applications; see {@link
+     * ReplaceableProcess#held}. An earlier handover would strand the requests queued for those applications. Returns
+     * early if the old process exits.
      *
-     * @param limit the maximum wait, so that an endless deployment cannot block the replacement
+     * @param limit the maximum wait
      * @param enough returns true to end the wait early
      * @throws HandoverException if the old process does not respond
      */
@@ -305,18 +305,21 @@ public final class RunningProcess implements AutoCloseable {
     }
 
     /**
-     * Tells the old process to resume because this process has failed. This process must first release all ports and
-     * files.
+     * Aborts the handover, so that the old process resumes its work. Release all ports and files before calling this
+     * method.
      */
     public void abort(String reason) {
         connection.abort(reason);
     }
 
-    /** Closes the connection, unless the old process was told to exit and has not responded. */
+    /**
+     * Closes the connection to the old process. If our exit request went unanswered, the connection is left open
+     * instead.
+     */
     @Override
     public void close() {
-        // Leave the connection open if the old process has stopped responding. If it recovered and found the connection
-        // closed, it would assume that this process had died and start serving again.
+        // If the old process is unresponsive, leave the connection open. Should it recover and find the connection
+        // closed, it would assume that we had crashed and would resume serving.
         if (!silent) {
             connection.close();
         }

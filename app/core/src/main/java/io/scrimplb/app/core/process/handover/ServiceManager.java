@@ -22,8 +22,9 @@ public final class ServiceManager {
     private ServiceManager() {}
 
     /**
-     * Notifies systemd, and then writes the process ID to the file named by {@code PIDFILE}, if that variable is set.
-     * The unit's reload command waits for that file. Does nothing unless {@code NOTIFY_SOCKET} is set.
+     * Tells systemd that this process is ready. Does nothing unless {@code NOTIFY_SOCKET} is set.
+     *
+     * <p>If {@code PIDFILE} is set, this method then writes the PID file, which {@code systemctl reload} waits for.
      *
      * @param environment the process environment
      */

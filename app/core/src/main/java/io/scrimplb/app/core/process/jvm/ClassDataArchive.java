@@ -20,11 +20,11 @@ import java.util.jar.JarFile;
 import java.util.zip.ZipEntry;
 
 /**
- * A class data sharing archive (JEP 310 and 350) of the program's classes. A process that maps the archive starts
- * faster and shares that memory with other processes on the machine.
+ * A CDS (class data sharing) archive of this program; see JEP 310 and 350. The archive speeds up startup and lets
+ * processes share memory.
  *
- * <p>An archive is valid for only one jar and one JVM build. Both are encoded in its file name, so an outdated archive
- * is ignored and then replaced. If the name matches but the archive is incompatible, the JVM starts without it.
+ * <p>An archive works with only one jar and one JVM build, so its file name identifies both. Outdated archives are
+ * replaced. If an archive turns out to be incompatible, the JVM simply ignores it.
  */
 public final class ClassDataArchive {
     private static final String PREFIX = "classes-";
@@ -32,10 +32,7 @@ public final class ClassDataArchive {
     private static final String CLASS = ".class";
     private static final String TRAINING_RUN = "io.scrimplb.app.main.cli.TrainingRun";
 
-    /**
-     * A system property that is set together with the JVM options for the class archive, so that the process can tell
-     * that it was started with one.
-     */
+    /** The system property that tells a process that it was started with a class archive. */
     private static final String GIVEN = "scrimp.classes-archived";
 
     private static final int LIMIT_SECONDS = 120;
@@ -64,10 +61,11 @@ public final class ClassDataArchive {
     }
 
     /**
-     * Creates the archive if it does not exist, and removes the archives of other versions. This takes several seconds.
+     * Creates the archive if it is missing, and removes outdated archives. This takes several seconds.
      *
-     * @throws IOException on failure, or if the directory is world-writable, because the JVM executes any code in an
-     *     archive
+     * <p>The directory must not be world-writable, because an archive contains executable code.
+     *
+     * @throws IOException if the directory is unsafe or the archive cannot be created
      */
     public void ensure() throws IOException, InterruptedException {
         Files.createDirectories(directory);
@@ -135,7 +133,7 @@ public final class ClassDataArchive {
         }
     }
 
-    /** Returns all of the program's own classes, so that none of them has to be loaded from the jar. */
+    /** Returns the names of all Scrimp classes in the jar, for inclusion in the archive. */
     private List<String> ownClasses() throws IOException {
         try (JarFile program = new JarFile(jar.toFile())) {
             return program.stream()

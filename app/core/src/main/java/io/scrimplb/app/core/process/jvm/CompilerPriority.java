@@ -11,24 +11,24 @@ import org.slf4j.LoggerFactory;
 /**
  * Lowers the thread priority of the JVM's optimizing compiler (C2) on Linux.
  *
- * <p>Just after startup, C2 uses more than half a second of processor time, which delays requests on a small machine.
- * In a test with 3,000 requests a second on one core, a niceness of 15 cut the 99th percentile latency of the first
- * four seconds from 72-100 ms to about 35 ms.
+ * <p>Just after startup, C2 uses over half a second of CPU time, which delays requests on a small machine. We measured
+ * the first four seconds on one core at 3,000 requests per second. A nice value of 15 cut the p99 latency from 72-100
+ * ms to about 35 ms.
  *
  * <p>The quick compiler (C1) keeps its priority, because code would otherwise stay interpreted.
  */
 public final class CompilerPriority {
     /**
-     * The compiler's priority is lowered only on machines with at most this many processors.
+     * The priority of the optimizing compiler (C2) is lowered only on machines with one or two processors.
      *
-     * <p>On larger machines, compiler threads start more compiler threads, which inherit their priority. The low
-     * priority meant for the optimizing compiler (C2) could then spread to the quick compiler (C1).
+     * <p>On larger machines, C2 may start additional threads for the quick compiler (C1), which would inherit the low
+     * priority.
      */
     private static final int MOST_PROCESSORS = 2;
 
     /**
-     * The niceness for the optimizing compiler's threads. It leaves them a quarter of the processor while the event
-     * loop is busy. With a much smaller share, hot code would wait minutes to be optimized.
+     * The nice value for the optimizing compiler. It leaves the compiler a quarter of the CPU when the event loop is
+     * busy. At a much lower priority, optimizing hot code would take minutes.
      */
     private static final String NICENESS = "5";
 
@@ -47,7 +47,10 @@ public final class CompilerPriority {
         }
     }
 
-    /** Lowers the priority of the threads with the given name, as truncated to 15 characters by Linux. */
+    /**
+     * Lowers the priority of all threads with the given name. Pass only the first 15 characters, because Linux
+     * truncates thread names.
+     */
     public static void lower(String name) {
         try (DirectoryStream<Path> threads = Files.newDirectoryStream(THREADS)) {
             for (Path thread : threads) {

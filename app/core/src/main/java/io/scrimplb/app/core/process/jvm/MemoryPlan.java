@@ -9,23 +9,19 @@ import java.util.List;
 import java.util.OptionalLong;
 
 /**
- * Divides up the memory of a process. The JVM, its code and the program's classes take a fixed amount. A quarter of the
- * remainder goes to off-heap buffers and three quarters to the heap. The same figures are documented in {@code
- * operations.md}, 'Memory'.
+ * Divides up a process's memory. The JVM and the loaded classes take a fixed amount. Of the rest, 75% goes to the heap
+ * and 25% to off-heap buffers. See also the "Memory" section of {@code operations.md}.
  *
  * @param heapBytes the maximum heap size
  * @param bufferBytes the maximum size of off-heap buffers
- * @param youngBytes the size of the young generation, or 0 for a fifth of the heap. It soon becomes fully resident even
+ * @param youngBytes the size of the young generation, or 0 for a fifth of the heap. All of it becomes resident, even
  *     under light load
  * @param optimizing whether the JVM may use its optimizing compiler
  */
 public record MemoryPlan(long heapBytes, long bufferBytes, long youngBytes, boolean optimizing) {
     private static final long MB = 1L << 20;
 
-    /**
-     * Upper bound of the default memory limit. The default grows with the machine's memory, but is capped because a
-     * larger machine does not make an idle process need more.
-     */
+    /** The upper bound on the default memory limit. */
     private static final long MOST_AUTOMATIC = 1024 * MB;
 
     private static final long LEAST_AUTOMATIC = 128 * MB;
@@ -55,10 +51,11 @@ public record MemoryPlan(long heapBytes, long bufferBytes, long youngBytes, bool
     private static final int LAST_JAVA_WITH_SWEEPER = 19;
 
     /**
-     * Options that keep each compilation by the optimizing compiler (C2) small. The code that forwards requests
-     * consists of many short methods without long loops. By default, C2 inlines these methods into many callers and
-     * compiles them again for each, which takes four times as long and three times the memory. Until C2 has finished,
-     * the methods run as slow profiling code, and each new kind of traffic triggers another round of compilation.
+     * Options that speed up the optimizing compiler (C2), mainly by limiting inlining.
+     *
+     * <p>The proxy has many short methods, which C2 would inline aggressively. That takes four times as long and three
+     * times as much memory. Compile time matters, because each new kind of traffic runs slowly until its code is
+     * compiled.
      */
     private static final List<String> OPTIMIZING = List.of(
             "-XX:TieredStopAtLevel=4",
@@ -76,15 +73,16 @@ public record MemoryPlan(long heapBytes, long bufferBytes, long youngBytes, bool
     private static final long HTTP3_BYTES = 8 * MB;
 
     /**
-     * The memory needs of a role: its idle resident size excluding heap and buffers, and its minimum heap and buffer
-     * sizes.
+     * The minimum memory needs of a load balancer or backend.
+     *
+     * @param fixed the resident size of an idle process, excluding heap and buffers
      */
     private record Baseline(long fixed, long leastHeap, long leastBuffers, long young) {
         static Baseline of(Role role) {
             return switch (role) {
                 case LOAD_BALANCER -> new Baseline(72 * MB, 24 * MB, 8 * MB, 0);
-                // The sizes are for a backend that relays its traffic through a tunnel. Other backends use at most half
-                // of this heap and hardly any buffers.
+                // Sized for a backend that uses a tunnel. Without a tunnel, a backend needs at most half the heap and
+                // almost no buffer memory.
                 case BACKEND -> new Baseline(60 * MB, 32 * MB, 32 * MB, 2 * MB);
             };
         }
@@ -106,7 +104,7 @@ public record MemoryPlan(long heapBytes, long bufferBytes, long youngBytes, bool
         return new MemoryPlan(heap, buffers, needs.young(), optimizing);
     }
 
-    /** Like {@link #of}, for the machine or container in which this process runs. */
+    /** Creates a plan based on the memory of the machine or container in which this process runs. */
     public static MemoryPlan ofThisMachine(Role role, OptionalLong limitBytes) {
         OperatingSystemMXBean machine = (OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();
         return of(role, limitBytes, machine.getTotalMemorySize());
@@ -121,8 +119,8 @@ public record MemoryPlan(long heapBytes, long bufferBytes, long youngBytes, bool
     }
 
     /**
-     * Returns the heap budget for announced applications and all state derived from them. It is a third of the heap
-     * that is free when the process is idle.
+     * Returns the heap budget for application definitions and their routing state. The budget is a third of an idle
+     * process's free heap.
      */
     public static long applicationHeapBytes() {
         return MemoryBudget.usableHeap(Runtime.getRuntime().maxMemory()) / 2;
@@ -151,8 +149,8 @@ public record MemoryPlan(long heapBytes, long bufferBytes, long youngBytes, bool
                 "-XX:+UseSerialGC",
                 "-Xms6m",
                 "-Xmx" + heapBytes / MB + "m",
-                // Grow the heap in small steps. A larger heap has a larger young generation, all of which soon occupies
-                // physical memory.
+                // Grow the heap in small steps. Spare heap is not free: the young generation grows with the heap, and
+                // soon touches all its pages.
                 "-XX:MinHeapFreeRatio=20",
                 "-XX:NewRatio=4",
                 // Make a full collection compact the whole heap. By default it may leave some dead objects in place.
@@ -164,8 +162,8 @@ public record MemoryPlan(long heapBytes, long bufferBytes, long youngBytes, bool
                 "-XX:+UnlockDiagnosticVMOptions",
                 "-XX:AsyncDeflationInterval=10000",
                 "-XX:GuaranteedSafepointInterval=10000",
-                // After 15 reflective calls to a constructor, Java 17 generates and loads a class for it. Turn that
-                // off.
+                // Stop Java 17 from generating a helper class for each constructor that is called 15 times through
+                // reflection.
                 "-Dsun.reflect.inflationThreshold=" + Integer.MAX_VALUE,
                 "-XX:-UsePerfData"));
         options.addAll(optimizing ? OPTIMIZING : QUICK);

@@ -15,9 +15,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reduces the memory use of a JVM that was started with plain {@code java -jar}. It cannot limit the heap, but it can
- * disable the optimizing compiler and return freed memory to the operating system. Both use HotSpot's diagnostic
- * commands; on a JVM without them, nothing happens.
+ * Reduces the memory use of a JVM that was started with plain {@code java -jar}. This class disables the optimizing
+ * compiler and returns freed memory to the operating system. It cannot limit the heap size. It has no effect unless the
+ * JVM supports HotSpot's diagnostic commands.
  */
 public final class MemorySaver {
     private static final Logger log = LoggerFactory.getLogger(MemorySaver.class);
@@ -82,8 +82,8 @@ public final class MemorySaver {
     }
 
     /**
-     * Shrinks the heap with one full collection and makes it grow in smaller steps. Otherwise the heap would keep its
-     * large initial size, and ongoing allocation would soon make all of it occupy physical memory.
+     * Shrinks the heap with a full collection, and makes the heap grow in smaller steps afterwards. Otherwise the whole
+     * of the large initial heap would soon occupy physical memory.
      */
     private static void shrinkHeap() {
         HotSpotDiagnosticMXBean jvm = ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
@@ -93,8 +93,8 @@ public final class MemorySaver {
     }
 
     /**
-     * Runs a {@code jcmd} command through an internal class that the jar's manifest opens. The public API needs the JMX
-     * server, which costs several megabytes.
+     * Runs a {@code jcmd} command. The public API would start the JMX server, which costs several megabytes, so this
+     * method calls an internal JDK class. The jar's manifest grants access to that class.
      */
     private static void command(String line) throws ReflectiveOperationException {
         Class<?> commands = Class.forName("com.sun.management.internal.DiagnosticCommandImpl");

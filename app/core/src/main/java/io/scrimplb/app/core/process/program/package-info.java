@@ -1,5 +1,6 @@
 /**
- * Runs other programs, such as the hooks of an operator, with a time limit and without the secrets of this process.
+ * Runs external programs, such as hook scripts. Each program has a time limit and does not inherit this process's
+ * secrets.
  */
 @NullMarked
 package io.scrimplb.app.core.process.program;

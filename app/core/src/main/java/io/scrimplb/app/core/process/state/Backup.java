@@ -43,9 +43,11 @@ import java.util.zip.ZipOutputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An in-memory copy of a machine's configuration and state files. On disk it is a ZIP archive in which {@value #INDEX}
- * lists the backed-up locations ("places") and their items. For example, the entry {@code 0/a/b} holds the file {@code
- * a/b} of place 0. Immutable.
+ * An in-memory copy of a machine's configuration and state files. Immutable.
+ *
+ * <p>A backup covers several locations, called places. On disk it is a ZIP archive with one numbered directory per
+ * place. For example, {@code 0/a/b} is the file {@code a/b} in the first place. The entry {@value #INDEX} lists the
+ * places and their contents.
  *
  * @param leftOut the symbolic links and special files that were skipped
  */
@@ -53,7 +55,10 @@ public record Backup(Instant made, List<Place> places, List<Path> leftOut) {
     /** Limit for all files together. A state directory with 100,000 bans has about 10 MB. */
     static final int MAX_BYTES = 64 << 20;
 
-    /** Name prefix of the directories in which a restore stages new files and keeps the previous files. */
+    /**
+     * The name prefix for working directories created while restoring a backup. These directories hold the unpacked
+     * files and the replaced files.
+     */
     static final String KEPT = ".before-restore-";
 
     private static final String INDEX = "scrimp-backup.json";
@@ -63,12 +68,12 @@ public record Backup(Instant made, List<Place> places, List<Path> leftOut) {
     private static final int ATTEMPTS = 20;
 
     /**
-     * One of the locations that a backup covers, either a directory tree or a single file.
+     * A directory tree or single file that a backup covers.
      *
      * @param path the absolute path
-     * @param usual true for the default state directory. It is restored to the target machine's default, which may be a
-     *     different path
-     * @param items the root first, with each directory before its contents
+     * @param usual whether this is the default state directory. If so, it is restored to the target machine's default
+     *     state directory instead of {@code path}
+     * @param items the files and directories, with each directory listed before its contents
      */
     public record Place(Path path, boolean usual, List<Item> items) {
         public long files() {
@@ -79,7 +84,7 @@ public record Backup(Instant made, List<Place> places, List<Path> leftOut) {
     /**
      * A file or directory in the backup.
      *
-     * @param name the path relative to the place; empty for the place's root
+     * @param name the relative path within the backed-up location; empty for the location itself
      * @param permissions the permissions in the form {@code rw-r-----}
      * @param content the file's content, or null for a directory
      */
@@ -177,8 +182,8 @@ public record Backup(Instant made, List<Place> places, List<Path> leftOut) {
         }
         ByteBuffer content = null;
         if (about.isRegularFile()) {
-            // Open the file without following symbolic links. An attacker may have replaced a parent directory with a
-            // link since it was checked.
+            // Do not follow symbolic links. After our earlier check, an attacker may have replaced a parent directory
+            // with a link.
             Path top = path.equals(root) ? Objects.requireNonNull(root.getParent()) : root;
             try (InputStream in = Channels.newInputStream(opener.open(top, path))) {
                 content = readWithin(in, into, root);
@@ -189,8 +194,8 @@ public record Backup(Instant made, List<Place> places, List<Path> leftOut) {
                 about.owner().getName(),
                 about.group().getName(),
                 PosixFilePermissions.toString(about.permissions()),
-                // Ignore the modification time of directories. Temporary files change it, so two passes over the same
-                // content would look different.
+                // Ignore the modification times of directories. Temporary files keep changing these times, so the
+                // backup would never get two identical passes.
                 content == null ? FileTime.fromMillis(0) : about.lastModifiedTime(),
                 content));
         if (about.isDirectory()) {
@@ -203,8 +208,8 @@ public record Backup(Instant made, List<Place> places, List<Path> leftOut) {
     }
 
     /**
-     * Returns whether a file is excluded from backups: locks, sockets and their metadata, partly written files, and
-     * files kept by a restore.
+     * Returns whether to exclude a file from backups. Excluded are lock files, sockets, socket metadata, partly written
+     * files, and leftovers from an earlier restore.
      */
     private static boolean isOfRunningProcess(String name) {
         return name.startsWith(KEPT)
@@ -225,7 +230,10 @@ public record Backup(Instant made, List<Place> places, List<Path> leftOut) {
         return ByteBuffer.wrap(bytes);
     }
 
-    /** Writes the archive durably, replacing any existing file. Only the current user can read it. */
+    /**
+     * Writes the archive and syncs it to disk, replacing any existing file. The archive is readable only by the current
+     * user.
+     */
     public void write(Path archive) throws IOException {
         Path directory = Objects.requireNonNull(archive.toAbsolutePath().getParent());
         Path fresh = Files.createTempFile(directory, ".scrimp-backup", ".new");

@@ -1,14 +1,14 @@
 package io.scrimplb.app.core.process.state;
 
 /**
- * Records in a state file which cluster and cluster secret were in use when the file was written.
+ * Records which cluster wrote a state file, and which secret was in use.
  *
- * <p>The secret matters because it signs the backends' join tokens. Retiring a secret invalidates those tokens, so the
- * applications that were announced with them must not be restored from disk. Other saved state stays valid.
+ * <p>Retiring a secret invalidates its join tokens. Applications that relied on those tokens must then not be restored
+ * from disk. Other saved state stays valid.
  *
  * @param name the cluster name
- * @param secret a short digest of the secret, containing no hyphen
- * @param previousSecret the digest of the old secret while it is still accepted; otherwise equal to {@code secret}
+ * @param secret a short digest of the secret; contains no hyphen
+ * @param previousSecret during a rotation, the digest of the old secret; otherwise the same as {@code secret}
  */
 public record ClusterMark(String name, String secret, String previousSecret) {
     /** Returns the cluster name and the secret's digest as one line, for storing in a state file. */
@@ -26,8 +26,8 @@ public record ClusterMark(String name, String secret, String previousSecret) {
     }
 
     /**
-     * Returns whether a state file was written under a secret that is still accepted. If so, the join tokens from that
-     * time are still valid.
+     * Returns whether the join tokens in a state file are still valid. This requires that the file was written under
+     * the current or the previous cluster secret.
      *
      * @param written the cluster identifier stored in the file
      */

@@ -39,9 +39,9 @@ public final class Restoration {
     private static final int WRITABLE_BY_OTHERS = 0b000_010_010;
 
     /**
-     * The restore of one backed-up location.
+     * One directory or file to restore from the backup.
      *
-     * @param target the destination directory or file on this machine
+     * @param target the destination on this machine
      */
     public record Step(Backup.Place place, Path target) {
         private boolean isFile() {
@@ -146,9 +146,9 @@ public final class Restoration {
     }
 
     /**
-     * Makes {@code directory} writable only by root until the returned object is closed. During a restore, its owner
-     * could otherwise plant a symbolic link and make root overwrite any file. Does nothing unless this process runs as
-     * root.
+     * Makes {@code directory} writable only by root until the returned object is closed. Otherwise the directory's
+     * owner could plant a symbolic link and trick the restore into overwriting any file. Does nothing unless this
+     * process runs as root.
      */
     private static Closeable takeOver(Path directory) throws IOException {
         if (!System.getProperty("user.name").equals("root")) {
@@ -173,10 +173,10 @@ public final class Restoration {
     }
 
     /**
-     * Writes the files of one backed-up location to the temporary directory {@code stage}.
+     * Writes a step's files to the staging directory.
      *
-     * @param owner the user on this machine who takes the place of the location's original owner, typically the service
-     *     account. Files of other users keep their owner
+     * @param owner the user who replaces the original owner of the top-level file or directory, typically the service
+     *     account. Other users' files are not reassigned
      */
     private static void write(Step step, Path stage, String owner) throws IOException {
         Backup.Item top = step.place().items().get(0);

@@ -34,8 +34,8 @@ public final class SavedState {
     private final Worker worker;
 
     /**
-     * The files across which a large state is split, including this one. If several cannot be written, only one problem
-     * is reported.
+     * A large state can be split into several files. This list holds all of them, so that their write failures are
+     * reported as a single problem.
      */
     private final List<SavedState> parts;
 
@@ -100,10 +100,8 @@ public final class SavedState {
     }
 
     /**
-     * Sets a supplier that can regenerate the file's current text, without writing anything.
-     *
-     * <p>Call this after reading a large file, to save memory. This object otherwise keeps the text that it has read,
-     * in case the file has to be written again.
+     * Frees the cached copy of the file's text, which is worthwhile for a large file. If the file must be rewritten
+     * later, the text is taken from the given supplier. This call writes nothing.
      */
     public synchronized void holds(Supplier<String> text) {
         latest = text;
@@ -115,13 +113,14 @@ public final class SavedState {
     }
 
     /**
-     * Schedules a write of the file and returns immediately.
+     * Schedules a write of the file and returns immediately. Several saves may be combined into one write of the latest
+     * text.
      *
-     * @param delay how long the write may be deferred to coalesce changes
+     * @param delay the maximum time to wait for further changes
      * @param text supplies at most 4 MB of text. It is called on the file's worker, possibly several times or not at
      *     all
-     * @return a future, shared with other callers, that completes empty once this or a later text is on disk, or with
-     *     an error message. It does not complete while the disk hangs
+     * @return a future that completes when the write ends, which may be never if the disk hangs. The result is an error
+     *     message, or empty on success. Other callers may get the same future
      */
     public synchronized CompletableFuture<Optional<String>> save(Duration delay, Supplier<String> text) {
         if (closed) {

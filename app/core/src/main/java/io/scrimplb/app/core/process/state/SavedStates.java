@@ -14,12 +14,18 @@ import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The {@link SavedState} files of a process, in a directory that only one process writes. Thread-safe. */
+/**
+ * Manages a process's {@link SavedState} files. Their directory is locked against writes by other processes.
+ * Thread-safe.
+ */
 public final class SavedStates implements AutoCloseable {
     /** The subdirectory of the state directory that every running load balancer uses and locks. */
     public static final String DIRECTORY = "cluster";
 
-    /** The directory of a backend, which may share its state directory with a load balancer. */
+    /**
+     * The subdirectory for a backend's state. A separate subdirectory lets a backend and a load balancer share one
+     * state directory.
+     */
     public static final String BACKEND_DIRECTORY = "backend";
 
     private static final Duration CLOSE_LIMIT = Duration.ofSeconds(2);
@@ -61,8 +67,8 @@ public final class SavedStates implements AutoCloseable {
     }
 
     /**
-     * Like {@link #file}, for a large state that is split across files. The files are written sequentially, so only one
-     * text is in memory at a time.
+     * Registers several files that together hold one large state. To save memory, the files are written one at a time.
+     * See {@link #file} for details.
      */
     public List<SavedState> files(List<String> names, String consequence) {
         Worker worker = workers.apply("save-" + names.get(0));
@@ -114,7 +120,7 @@ public final class SavedStates implements AutoCloseable {
                 .toList();
     }
 
-    /** Finishes the writes, which takes two seconds at most, and unlocks the directory. Idempotent. */
+    /** Waits up to two seconds for pending writes, then unlocks the directory. Idempotent. */
     @Override
     public void close() {
         if (!closed.getAndSet(true)) {
@@ -126,8 +132,8 @@ public final class SavedStates implements AutoCloseable {
     }
 
     /**
-     * Rewrites all state files after a new process has failed to replace this one. That process may have overwritten
-     * them since {@link #close} was called. This method blocks.
+     * Rewrites all state files after a failed handover to a new process. The new process may have overwritten the files
+     * before it failed. This method blocks.
      */
     public void restore() {
         files.forEach(SavedState::write);

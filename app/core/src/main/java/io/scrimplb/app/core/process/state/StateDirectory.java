@@ -81,11 +81,10 @@ public final class StateDirectory {
     }
 
     /**
-     * Returns the default state directory. This is the directory assigned by systemd, otherwise the system-wide
-     * directory if it is writable, and otherwise a per-user directory.
+     * Returns the default state directory. In order of preference, the candidates are the directory assigned by
+     * systemd, the system-wide directory (if writable), and a per-user directory.
      *
-     * @param environment the process environment; systemd's {@code STATE_DIRECTORY} may contain several colon-separated
-     *     paths
+     * @param environment the process environment. If {@code STATE_DIRECTORY} lists several paths, the first is used
      * @param systems the system-wide directory
      */
     public static Path usual(Map<String, String> environment, Path systems) {
@@ -175,7 +174,7 @@ public final class StateDirectory {
     }
 
     /**
-     * Renames a file that cannot be read, so that the next write does not destroy its content.
+     * Renames an unreadable file to keep it from being overwritten.
      *
      * @return the new path
      */
@@ -194,9 +193,9 @@ public final class StateDirectory {
     }
 
     /**
-     * Creates the directory, and locks it if it is for one process only.
+     * Creates the directory. Also locks it, if this object was created by {@code forThisProcessAlone()}.
      *
-     * @throws IOException if another process has locked it, or it cannot be created
+     * @throws IOException if the directory cannot be created or another process holds the lock
      */
     public void hold() throws IOException {
         make();
@@ -223,8 +222,8 @@ public final class StateDirectory {
     }
 
     /**
-     * Tries to restrict the directory's permissions. This fails if another user owns it, but the files are still
-     * protected by their own permissions.
+     * Tries to restrict the directory's permissions. Failure is expected if another user owns the directory, and is
+     * ignored because each file has restrictive permissions too.
      */
     private static void restrict(Path directory) {
         try {

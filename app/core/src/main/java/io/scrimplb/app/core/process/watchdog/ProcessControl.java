@@ -9,9 +9,8 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Prints a final message and halts the process. The message is written by a separate thread, because writing to stderr
- * blocks if the reader has stalled. That thread is started in advance, because no thread can be created once the heap
- * is full.
+ * Prints a final message and halts the process. Writing to stderr can block, so a separate thread prints the message.
+ * The thread is started in advance, in case the heap is full by then.
  */
 final class ProcessControl implements Watchdog.Machine {
     private static final int FAILED = 1;
@@ -63,8 +62,8 @@ final class ProcessControl implements Watchdog.Machine {
     }
 
     /**
-     * Prints the line and halts. Logging and shutdown hooks are bypassed, because they need memory or threads that may
-     * be stuck.
+     * Prints the line and halts the JVM. Skips logging and shutdown hooks, because memory may be exhausted and threads
+     * may be stuck.
      */
     @Override
     public void end(byte[] line) {

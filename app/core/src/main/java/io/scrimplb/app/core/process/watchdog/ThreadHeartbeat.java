@@ -12,8 +12,8 @@ final class ThreadHeartbeat implements Runnable {
     static final int REQUEST_BYTES = 32 * 1024;
 
     /**
-     * If less than this much heap is free, each check allocates a buffer to test whether memory has run out. Allocating
-     * on every check would fill an idle process's heap with garbage.
+     * With this much free heap, the test allocation is unnecessary. Skipping it keeps an idle process from producing
+     * garbage.
      */
     private static final int PLENTY_BYTES = 32 * REQUEST_BYTES;
 
@@ -45,10 +45,9 @@ final class ThreadHeartbeat implements Runnable {
     }
 
     /**
-     * Checks whether the thread has run the previous heartbeat task, and submits a new one if so.
+     * Submits a new heartbeat task if the thread has run the previous task.
      *
-     * @param counts false if a missing response should not be held against the thread, because the whole process may
-     *     have been paused
+     * @param counts whether to count a missed heartbeat. Pass false if the whole process may have been paused
      */
     void check(boolean counts) {
         State seen = state;

@@ -13,37 +13,35 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Terminates a process that can no longer serve clients, so that it gets restarted. The process prints one line to
+ * Terminates the process if it can no longer serve clients, so that it gets restarted. The watchdog prints one line to
  * stderr and exits with code 1 in two cases:
  *
  * <ul>
- * <li>It runs out of memory. This indicates a bug, after which no state can be trusted.
- * <li>An essential thread fails to run a new task for {@value #STUCK_CHECKS} consecutive checks, one second apart.
+ * <li>The process runs out of memory. This indicates a bug, and may have corrupted any state.
+ * <li>An essential thread is unresponsive for {@value #STUCK_CHECKS} checks in a row, one second apart.
  * </ul>
  *
- * <p>The watchdog counts checks instead of measuring elapsed time, and ignores checks that run late. A healthy process
- * therefore survives being suspended, for example by SIGSTOP or a virtual machine pause.
- *
- * <p>A stuck thread is tolerated if it may be stopped in a debugger, or is blocked writing to the log.
+ * <p>Late checks are not counted, so a healthy process survives SIGSTOP or a virtual machine pause. The watchdog also
+ * spares threads that are blocked on logging or may be paused in a debugger.
  */
 public final class Watchdog implements AutoCloseable {
     static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /**
-     * If more than this time passes between two checks, the whole process may have been paused. A thread that has not
-     * responded is then not charged with a missed check.
+     * The longest normal interval between checks. A longer interval suggests that the whole process was paused, so
+     * threads are not blamed for failing to respond.
      */
     static final long LATE_NANOS = 2 * PERIOD_NANOS;
 
     /**
-     * Number of missed checks, about a second each, after which a thread counts as stuck. No legitimate task takes more
-     * than a few seconds, however many routes there are.
+     * A thread counts as stuck after it misses 120 checks, which takes about two minutes. Legitimate tasks take a few
+     * seconds at most.
      */
     static final int STUCK_CHECKS = 120;
 
     /**
-     * While all threads respond and memory is plentiful, the interval between checks is multiplied by this factor. Each
-     * check wakes every monitored thread, which is wasteful in a healthy process.
+     * Multiplies the check interval while the process is healthy and has plenty of memory. Each check wakes every
+     * monitored thread, so checking less often saves CPU time.
      */
     private static final int CALM_CHECKS = 10;
 

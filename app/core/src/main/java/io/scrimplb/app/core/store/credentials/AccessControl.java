@@ -42,14 +42,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Controls who may join the cluster: creates invitations, issues and revokes credentials, and rotates the cluster
- * secret. Routing also consults it, so that applications are no longer served once the credential behind them is
- * invalid. Thread-safe.
+ * Controls who may join the cluster. This class creates invitations, issues and revokes credentials, and rotates the
+ * cluster secret. It also tells routing whether a member's credential is still valid, because applications are served
+ * only for valid members. Thread-safe.
  */
 public final class AccessControl implements Feature, ApiTokens {
     /**
-     * How long backends have to fetch the new secret after a rotation. A backend may do so only if it had the old
-     * secret and was connected during the rotation.
+     * How long backends have to fetch the new cluster secret after a rotation. To be eligible, a backend must know the
+     * old secret and must have been connected during the rotation.
      */
     static final Duration FETCH_TIME = Duration.ofMinutes(10);
 
@@ -135,8 +135,8 @@ public final class AccessControl implements Feature, ApiTokens {
     /**
      * Creates the manager of web console sessions.
      *
-     * @param rules looks up the session lifetime for a login rule, which is a configuration entry that lets users log
-     *     in. It takes the rule's id, returns empty if the rule no longer exists, and must not block
+     * @param rules maps the id of a configured login rule to that rule's session lifetime. The function returns empty
+     *     if the rule no longer exists, and must not block
      */
     public ConsoleSessions sessions(Function<String, Optional<Duration>> rules) {
         directory.useRules(rules);
@@ -148,11 +148,11 @@ public final class AccessControl implements Feature, ApiTokens {
     }
 
     /**
-     * Returns whether a member's applications may still be served, given the credential with which it joined. Does not
-     * block.
+     * Returns whether a member's credential is still valid. If not, the member's applications must not be served. Does
+     * not block.
      *
-     * <p>Rotating the cluster secret can invalidate a member that joined with the old secret. Replacing the secret by
-     * hand does not.
+     * <p>Rotating the cluster secret can invalidate members that joined with the old secret. Merely changing the secret
+     * in the configuration does not.
      */
     public boolean admits(MemberFacts facts) {
         CredentialRef credential = facts.credential();
@@ -171,8 +171,8 @@ public final class AccessControl implements Feature, ApiTokens {
         return store.update(() -> {
             TokenFlags.checkName(name);
             if (role == Role.BACKEND) {
-                // Create a throwaway token, which fails if the allowed domains, ports and addresses do not fit in a
-                // certificate. The operator then sees the error now, not when the machine tries to join.
+                // Check that the allowed domains, ports and addresses fit in a certificate, by creating a throwaway
+                // token. Otherwise the error would appear only when the machine tries to join.
                 var unused = JoinToken.create(secret(), role, claims, store.now());
             }
             Invitation invitation = Invitation.create(secret(), hosts.isEmpty() ? advertised() : hosts);
@@ -313,8 +313,8 @@ public final class AccessControl implements Feature, ApiTokens {
     }
 
     /**
-     * Revokes a machine, invitation or token. A member that knows the cluster secret could simply rejoin, so revoking
-     * one also rotates the secret.
+     * Revokes a machine, invitation or token. If the revoked machine knows the cluster secret, the secret is rotated as
+     * well, so that the machine cannot rejoin.
      *
      * @param name the name, or an id prefix of at least {@value CredentialDirectory#SHORT_ID} digits
      */
@@ -355,9 +355,8 @@ public final class AccessControl implements Feature, ApiTokens {
     }
 
     /**
-     * Removes a revoked load balancer from the list of known load balancers, so that it no longer counts when
-     * majorities are calculated. Removal is possible only after that load balancer has left the cluster, so it is
-     * retried once a second.
+     * Removes a revoked load balancer from the roster, so that it no longer counts towards the quorum. Retries once a
+     * second, because only a disconnected load balancer can be removed.
      */
     private void forget(String loadBalancer, int seconds) {
         if (!roster.forget(loadBalancer) && seconds > 0) {
@@ -374,15 +373,15 @@ public final class AccessControl implements Feature, ApiTokens {
     }
 
     /**
-     * Rotates the cluster secret, after recording which backends may fetch the new one.
+     * Rotates the cluster secret.
      *
-     * <p>Only backends that are connected right now with the old secret qualify. Anyone who connects with that secret
-     * later could be an attacker.
+     * <p>First records which backends may fetch the new secret. Only currently connected backends qualify, because
+     * anyone who presents the old secret later could be an attacker.
      *
-     * <p>The rotation does not wait for the peers to store the list of backends. Any delay would give a revoked load
-     * balancer more time to use the old secret.
+     * <p>The rotation does not wait for that list to replicate. Waiting would give a revoked load balancer more time to
+     * use the old secret.
      *
-     * @param hosts the hosts of the revoked members; no process on them receives the new secret
+     * @param hosts the hosts of the revoked members. No process on these hosts gets the new secret
      */
     private CompletableFuture<Replication> rotateWithout(Set<String> revoked, Set<InetAddress> hosts)
             throws IOException {

@@ -21,12 +21,12 @@ import java.util.concurrent.CompletableFuture;
 /**
  * Starts and ends login sessions for the web console.
  *
- * <p>A session is an admin API token that is valid only while it is listed in the credential table. A ticket is a
- * random string that can be exchanged once for a session; the table stores its hash. The table is replicated and saved,
- * so both work on every load balancer and survive restarts.
+ * <p>A session is a revocable admin API token. A ticket is a random string that can be exchanged once for a session.
+ * Sessions and ticket hashes are recorded in the replicated credential table, so they work on every load balancer and
+ * survive restarts.
  *
- * <p>Thread-safe and non-blocking. The futures fail with a {@link RefusedException} if the cluster has no secret or the
- * table is full.
+ * <p>Thread-safe and non-blocking. Returned futures fail with a {@link RefusedException} if the cluster has no secret
+ * or the table is full.
  */
 public final class ConsoleSessions {
     /** Lifetime of a session started with a link or password. */
@@ -36,10 +36,10 @@ public final class ConsoleSessions {
     static final Duration TICKET_TIME = Duration.ofMinutes(10);
 
     /**
-     * Maximum number of login tickets and sessions per user group, including ended sessions.
+     * Maximum number of login tickets and sessions per group of users. Sessions still count after they have ended.
      *
-     * <p>The groups are viewers, operators, and users of a link printed by {@code scrimp console}. Each has its own
-     * quota, so that one group cannot lock out the others.
+     * <p>There are three groups: viewers, operators, and {@code scrimp console} users. Separate quotas keep one group
+     * from locking out the others.
      */
     static final int MAX_LINES = 600;
 
@@ -69,8 +69,8 @@ public final class ConsoleSessions {
     }
 
     /**
-     * Returns whether sessions are available. They are not in a cluster without a secret, where anyone could join and
-     * modify the credential table.
+     * Returns whether sessions are available. Sessions require a cluster secret. Without a secret, anyone could join
+     * the cluster and modify the credential table.
      */
     public boolean arePossible() {
         return !access.keys().isEmpty();
@@ -112,17 +112,16 @@ public final class ConsoleSessions {
     }
 
     private CompletableFuture<Optional<Issued>> start(User user, String ticket) {
-        // Called only for its check: it throws an explanatory error if this load balancer has no secret to sign the
-        // token with.
+        // Signing the token requires the cluster secret. This call throws a clear error if the secret is missing.
         var unused = access.secret();
         Duration time = access.directory().sessionTime(user.rule()).orElse(Duration.ZERO);
         Instant end = store.now().plus(time).truncatedTo(ChronoUnit.SECONDS);
         String token =
                 access.keys().get(0).sign(new ApiToken(user.name(), role(user), Claims.UNLIMITED, end, random()));
         String id = access.verify(token).orElseThrow().credential().id();
-        // The same ticket may have been used on another load balancer at the same moment, and only the earlier session
-        // counts. So check ours again after replication. Any competing session is known by then, because a peer sends
-        // its own before it acknowledges ours.
+        // The same ticket may be redeemed on two load balancers at once. Only the first session is then valid, so
+        // recheck our session after the write has been replicated. We will know of any competing session by then,
+        // because peers send their sessions before they acknowledge a write.
         return write(id, Kind.SESSION, user, ticket, end)
                 .thenCompose(stored -> store.worker()
                         .submit(() -> table.find(id)
@@ -131,8 +130,9 @@ public final class ConsoleSessions {
     }
 
     /**
-     * Ends a session. The result says which load balancers have stored the change, and is empty if the credential is
-     * not a session.
+     * Ends a session.
+     *
+     * @return the replication status of the change, or empty if the credential is not a session
      */
     public CompletableFuture<Optional<Replication>> end(CredentialRef credential) {
         return store.update(() -> table.find(credential.id())

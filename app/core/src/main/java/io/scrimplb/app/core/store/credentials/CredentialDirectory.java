@@ -38,10 +38,7 @@ public final class CredentialDirectory {
     private final ClusterIdentity identity;
     private final Supplier<Membership> cluster;
 
-    /**
-     * Looks up the session lifetime for a configuration entry that grants console access. The result is empty if the
-     * entry does not exist.
-     */
+    /** Maps the ID of a console access rule to its session lifetime. Returns empty for an unknown rule. */
     private volatile Function<String, Optional<Duration>> rules = rule -> Optional.empty();
 
     CredentialDirectory(CredentialStore store, ClusterIdentity identity, Supplier<Membership> cluster) {
@@ -52,9 +49,10 @@ public final class CredentialDirectory {
     }
 
     /**
-     * Returns whether a credential is unrevoked and was signed with a secret of this cluster. If that secret has been
-     * retired, the credential must also be in the credential table, because anyone who knows the old secret could forge
-     * new ones.
+     * Returns whether a credential was signed with one of this cluster's secrets and has not been revoked.
+     *
+     * <p>Anyone who knows a retired secret could use it to forge credentials. A credential signed with a retired secret
+     * is therefore valid only if the credential table lists it.
      */
     boolean isValid(CredentialRef credential) {
         return !table.isRevoked(credential.id())
@@ -67,17 +65,15 @@ public final class CredentialDirectory {
     }
 
     /**
-     * Returns the lifetime of a console session granted by the given configuration entry, or empty if the entry no
-     * longer exists. An empty {@code rule} stands for a link from {@code scrimp console}.
+     * Returns the console session lifetime for an access rule, or empty if the rule is no longer configured.
+     *
+     * @param rule the ID of the rule that allowed the login; empty if the user logged in with {@code scrimp console}
      */
     Optional<Duration> sessionTime(String rule) {
         return rule.isEmpty() ? Optional.of(ConsoleSessions.SESSION_TIME) : rules.apply(rule);
     }
 
-    /**
-     * Returns whether {@code one} currently gives access to the web console, as either an unused login ticket or an
-     * active session.
-     */
+    /** Returns whether a credential is an active console session or a still usable login ticket. */
     boolean isLive(IssuedCredential one) {
         return (one.kind() == Kind.SESSION
                         || (one.kind() == Kind.TICKET
@@ -96,8 +92,8 @@ public final class CredentialDirectory {
     }
 
     /**
-     * Returns the invitations, login tickets, sessions and tokens that still grant access, oldest first. This includes
-     * an expired join token that machines have joined with, because they keep their access.
+     * Returns the valid invitations, login tickets, sessions and tokens, oldest first. Also includes expired join
+     * tokens that were used to enroll machines, because those machines still have access.
      */
     public List<IssuedCredential> tokens() {
         Instant now = store.now();
@@ -125,7 +121,7 @@ public final class CredentialDirectory {
                 .toList();
     }
 
-    /** Returns the current cluster members and the absent machines that are allowed to rejoin. */
+    /** Lists the current cluster members. Also lists absent machines if they are allowed to rejoin. */
     public List<MemberListing> members() {
         Membership joined = cluster.get();
         ClusterView view = joined.view();
@@ -200,9 +196,8 @@ public final class CredentialDirectory {
     /**
      * Resolves the name or id prefix in a revoke command to a single credential id.
      *
-     * <p>Ids are matched first, then names assigned by an operator, and last the names that members chose for
-     * themselves. This order stops a hostile member from blocking a revocation by adopting a name that makes the
-     * command ambiguous.
+     * <p>Ids have the highest priority, followed by operator-assigned names and then self-chosen member names. A
+     * hostile member therefore cannot make the command ambiguous by copying someone else's name.
      */
     String idOf(String name, List<MemberListing> members) {
         Map<String, String> byId = new TreeMap<>();
@@ -249,8 +244,8 @@ public final class CredentialDirectory {
     }
 
     /**
-     * Returns whether a connected member can still be trusted: its credential is not revoked, and the secret that
-     * signed it has not been retired. Always true in a cluster without a secret.
+     * Returns whether a connected member's credential is still valid. A credential becomes invalid when it is revoked
+     * or its signing secret is retired. Always true in a cluster without a secret.
      */
     boolean isCurrent(Member member) {
         return cluster.get()
@@ -263,8 +258,8 @@ public final class CredentialDirectory {
     }
 
     /**
-     * Returns whether the announcements of a member that joined with the cluster secret are still valid. They become
-     * invalid if the member is revoked, or if the secret is rotated and the member is not given the new one.
+     * Returns whether a member that joined with the cluster secret may still announce applications. It loses that right
+     * if it is revoked or left out of a secret rotation.
      */
     boolean admitsHolder(CredentialRef credential) {
         boolean rotated =
@@ -274,8 +269,8 @@ public final class CredentialDirectory {
     }
 
     /**
-     * Returns whether a member with this credential id is connected and uses an up-to-date cluster secret. The
-     * credential table cannot answer this, because a member can stay connected after its entry has expired.
+     * Returns whether a connected member has the given credential id and a current cluster secret. This checks the live
+     * connections, because a connection can outlast its entry in the credential table.
      */
     private boolean isConnected(String credential) {
         Membership joined = cluster.get();

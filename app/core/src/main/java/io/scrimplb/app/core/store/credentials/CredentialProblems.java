@@ -21,17 +21,17 @@ import java.util.stream.Collectors;
 /** Reports machines that cannot join, invited machines that remain absent, and tokens that expire soon. Thread-safe. */
 public final class CredentialProblems implements Feature {
     /**
-     * How long a machine must be disconnected before it is reported, chosen so that a reboot raises no alarm. An outage
-     * of its applications is reported separately and much sooner.
+     * How long to wait before reporting a disconnected machine. The delay is long enough for a reboot. Application
+     * outages are reported separately and much sooner.
      */
     static final Duration AWAY_AFTER = Duration.ofMinutes(2);
 
-    /** The credential table rarely changes, so it is read only once per this many checks. */
+    /** The credential table rarely changes, so only every fifth periodic check reads it. */
     private static final int CHECKS_PER_READING = 5;
 
     /**
-     * A token's upcoming expiry is not reported before the last fifth of its lifetime, so that a short-lived token does
-     * not cause a warning soon after it is created.
+     * Limits expiry warnings to the last 1/5 of a token's lifetime. Otherwise a short-lived token would cause a warning
+     * soon after its creation.
      */
     private static final int NEAR_PART = 5;
 
@@ -45,8 +45,7 @@ public final class CredentialProblems implements Feature {
     /**
      * Creates the feature.
      *
-     * @param trust supplies the cluster's authentication layer, which knows the machines that were turned away; empty
-     *     before startup and in a cluster without a secret
+     * @param trust provides information about rejected machines. Empty before startup, or if the cluster has no secret
      */
     public CredentialProblems(CredentialDirectory directory, Supplier<Optional<TrustPort>> trust, Clock clock) {
         this.directory = directory;

@@ -26,8 +26,8 @@ import java.util.function.Predicate;
  */
 public final class CredentialStore implements Feature {
     /**
-     * How long to wait for the other load balancers to store a change. This wait delays the response to a joining
-     * machine, which gives up after five seconds. The value must stay well below that.
+     * How long to wait for other load balancers to store a change. Must be well below five seconds, which is how long a
+     * joining machine waits for our response.
      */
     private static final Duration STORE_WAIT = Duration.ofSeconds(2);
 
@@ -54,7 +54,7 @@ public final class CredentialStore implements Feature {
         replicated.open(context, "waiting for the other load balancers to send their revocations");
     }
 
-    /** Sets the check that a peer must pass for its changes to be accepted. */
+    /** Accepts changes only from peers that pass {@code check}. */
     void acceptOnlyFrom(Predicate<Member> check) {
         replicated.acceptOnlyFrom(check);
     }
@@ -70,8 +70,9 @@ public final class CredentialStore implements Feature {
     }
 
     /**
-     * Adds revoked credential ids to the local table, for revocations that did not arrive through the table's own
-     * replication. Blocks until they are in effect on this load balancer.
+     * Adds revocations that were learned by some means other than replication. Blocks until they are in effect locally.
+     *
+     * @param revoked the IDs of the revoked credentials
      */
     public void learn(Set<String> revoked) {
         if (!revoked.isEmpty()) {

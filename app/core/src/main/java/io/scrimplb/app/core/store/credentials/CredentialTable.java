@@ -31,8 +31,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class CredentialTable {
     /**
-     * Number of entries at which this load balancer stops issuing credentials. It accepts up to twice as many from
-     * peers.
+     * The table size at which this load balancer stops issuing credentials. Entries from peers are accepted until the
+     * table reaches twice this size.
      */
     static final int MAX_ENTRIES = 2_000;
 
@@ -43,10 +43,8 @@ final class CredentialTable {
     static final Duration KEEP_EXPIRED = Duration.ofDays(7);
 
     /**
-     * How long login tickets and sessions are kept after they expire.
-     *
-     * <p>This must exceed a ticket's lifetime. A ticket counts as used only while the session it started is in the
-     * table, so removing the session sooner would let the ticket be used again.
+     * How long expired login tickets and sessions are kept. This must exceed a ticket's lifetime, because deleting a
+     * session makes its ticket look unused again.
      */
     static final Duration KEEP_SESSIONS = Duration.ofHours(1);
 
@@ -107,8 +105,8 @@ final class CredentialTable {
         }
 
         /**
-         * Returns the key of this entry. Peers fetch entries in key order, and revocations sort first. A load balancer
-         * that is catching up therefore never receives a revoked credential before its revocation.
+         * Returns this entry's key. Revocations sort first, and peers fetch entries in key order. This ensures that a
+         * peer learns of a revocation before it sees the revoked credential.
          */
         private String key() {
             return issued == null ? REVOCATION_PREFIX + id : id;
@@ -174,9 +172,8 @@ final class CredentialTable {
     }
 
     /**
-     * Enforces that each invitation or login ticket is used only once. During a network partition, both sides can
-     * accept the same one. The first use stands; machines from later uses are revoked, and sessions from later uses are
-     * ended.
+     * Handles invitations and login tickets that were used more than once, as can happen during a network partition.
+     * The credential from the first use stays valid. Credentials from later uses are invalidated.
      */
     private void revokeSecondUses() {
         Set<String> used = new HashSet<>();
@@ -207,16 +204,16 @@ final class CredentialTable {
     }
 
     /**
-     * Returns the machines that enrolled with the given invitation or token, or the sessions started with the given
-     * ticket.
+     * Returns the credentials derived from the given credential. Invitations and tokens yield machine credentials.
+     * Login tickets yield sessions.
      */
     List<IssuedCredential> machinesOf(String id) {
         return issuedIn(storage.values()).filter(one -> one.parent().equals(id)).toList();
     }
 
     /**
-     * Returns whether the table has an entry for this credential id, or for a machine that joined with it. Only such
-     * credentials stay valid after the cluster secret is rotated.
+     * Returns whether the table contains the credential or any credential derived from it. Rotating the cluster secret
+     * invalidates credentials for which this is false.
      */
     boolean lists(String credential) {
         return find(credential).isPresent() || !machinesOf(credential).isEmpty();

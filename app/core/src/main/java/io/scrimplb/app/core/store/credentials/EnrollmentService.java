@@ -22,28 +22,28 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Handles enrollment, in which a machine exchanges an invitation or join token for its own credential, or renews that
- * credential. Runs on the store's worker.
+ * Issues and renews machine credentials. A machine gets its first credential in exchange for an invitation or join
+ * token. Runs on the credential store's worker.
  *
- * <p>The machine proves that it owns a key, and that key's entry in the credential table decides what it gets. A
- * certificate alone is not trusted, because anyone who knows a retired cluster secret can forge one.
+ * <p>A machine's certificate alone is not trusted, because anyone who knows a retired cluster secret can forge
+ * certificates. The service therefore also looks up the machine's key in the credential table.
  */
 final class EnrollmentService {
     /**
-     * Maximum number of machines that can get their own credential with one join token. Further machines can still
-     * join, but only while the token itself is valid.
+     * Maximum number of machine credentials per join token. Additional machines must authenticate with the token
+     * directly, so their access ends with the token's.
      */
     static final int MAX_MACHINES_OF_TOKEN = 250;
 
     /**
-     * Maximum number of machines that can get their own credential with any join token. The other half of the
-     * credential table stays free for invitations and other entries.
+     * Maximum number of machine credentials for all join tokens together. This leaves half of the credential table for
+     * invitations and other entries.
      */
     static final int MAX_TOKEN_MACHINES = CredentialTable.MAX_ENTRIES / 2;
 
     /**
-     * How long the credential of a machine that joined with a join token lasts without renewal. Autoscaling creates and
-     * discards many such machines, and their entries would otherwise fill the credential table.
+     * Lifetime of a machine credential obtained with a join token, unless renewed. These credentials must expire, or
+     * short-lived autoscaled machines would fill the credential table.
      */
     static final Duration TOKEN_MACHINE_LIFE = Duration.ofDays(45);
 

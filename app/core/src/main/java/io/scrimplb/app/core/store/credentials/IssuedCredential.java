@@ -15,15 +15,13 @@ import java.util.Optional;
 /**
  * The cluster's record of an invitation, token, machine or console session. It contains no secrets.
  *
- * @param id derived from the credential's key, or from the text of an API token
+ * @param id an ID derived from the credential's key or token text
  * @param name a display name, which may be empty and need not be unique
  * @param role {@value #BACKEND}, {@value #LOAD_BALANCER}, or the role of an API token
- * @param authority the fingerprint of the cluster secret under which the credential was issued
- * @param parent the id of the invitation, join token or login ticket that was exchanged for this credential; empty if
- *     none was
+ * @param authority the fingerprint of the issuing cluster secret
+ * @param parent the ID of the invitation, token or ticket used to obtain this credential; may be empty
  * @param expires the expiry time, if any
- * @param rule the configuration entry that let a console user log in (see {@link ConsoleSessions.User}); otherwise
- *     empty
+ * @param rule for a console login, the configuration entry that allowed it; otherwise empty
  */
 public record IssuedCredential(
         String id,
@@ -40,9 +38,9 @@ public record IssuedCredential(
     public static final String LOAD_BALANCER = "lb";
 
     /**
-     * Decides which copy of an entry to keep when load balancers have different ones; the greater wins. The later
-     * expiry wins first, so that renewals spread. Next, an ended session beats an active one, and then the older copy
-     * wins.
+     * Decides which copy of a credential to keep in a conflict; the greater copy wins. A later expiry has priority, so
+     * that renewals reach all load balancers. If the expiry is equal, a record of an ended session wins. Otherwise the
+     * older copy wins.
      */
     static final Comparator<IssuedCredential> PRECEDENCE = Comparator.comparing(
                     (IssuedCredential one) -> one.expires().orElse(Instant.MAX))
@@ -59,23 +57,20 @@ public record IssuedCredential(
         /** An invited backend, or any load balancer. */
         MACHINE,
         /**
-         * A backend that got its credential with a join token. The credential expires unless the backend renews it, and
-         * revoking the token revokes it too.
+         * A backend that got its credential with a join token. The credential expires unless the backend renews it.
+         * Revoking the join token also revokes the credential.
          */
         TOKEN_MACHINE,
         /**
-         * A short-lived permission to fetch the new cluster secret after a rotation. It is given to backend processes
-         * that were connected with the old secret.
+         * A short-lived credential for fetching the new cluster secret after a rotation. It is issued only to backend
+         * processes that know the old secret.
          */
         PROCESS,
         /** A single-use ticket that starts a console session. */
         TICKET,
         /** A console session, whose token is valid only while this entry exists. */
         SESSION,
-        /**
-         * A session that has been ended. Unlike a revocation, which is permanent, the entry is removed after it
-         * expires.
-         */
+        /** A console session that has been ended. The record is kept until the session would have expired. */
         ENDED_SESSION
     }
 
@@ -117,19 +112,18 @@ public record IssuedCredential(
     }
 
     /**
-     * Returns the id by which this credential is revoked, which is also the id in its certificate. For a machine that
-     * joined with a join token, this is the token's id.
+     * Returns the ID used in certificates and revocations. For a machine that joined with a token, this is the token's
+     * ID.
      */
     public String credential() {
         return kind == Kind.TOKEN_MACHINE ? parent : id;
     }
 
     /**
-     * Returns true if this entry belongs to a machine or process that has joined the cluster, and false for an
-     * invitation or token.
+     * Returns whether this credential belongs to a machine or process, as opposed to being an invitation or token.
      *
-     * <p>Such a machine can get a new credential with just its key. Member lists must therefore show it, so that
-     * operators know who has access.
+     * <p>The holder of such a credential can get a new one with just its private key. Member lists must show all these
+     * holders, so that operators know who has access.
      */
     public boolean isMachine() {
         return kind == Kind.MACHINE || kind == Kind.TOKEN_MACHINE || kind == Kind.PROCESS;
@@ -138,8 +132,8 @@ public record IssuedCredential(
     /**
      * Returns whether this credential was issued under one of the cluster's secrets.
      *
-     * <p>A {@code PROCESS} credential must also be unexpired, and must have been issued under the previous secret. Its
-     * only purpose is to fetch the new secret just after a rotation.
+     * <p>The test is stricter for a {@code PROCESS} credential, which must be unexpired and issued under the previous
+     * secret. The only purpose of such a credential is to fetch the new secret after a rotation.
      *
      * @param secrets the cluster's secrets, with the current secret last
      */

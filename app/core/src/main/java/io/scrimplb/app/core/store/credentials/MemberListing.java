@@ -7,11 +7,11 @@ import java.util.Optional;
 /**
  * A machine or process as shown by {@code scrimp members}.
  *
- * @param credential the id with which it can be revoked; empty if unknown, as in a cluster without a secret
- * @param joinedBy {@code invitation}, {@code token}, {@code secret}, {@code its lb} for a backend on a load balancer's
- *     machine, or empty if unknown
- * @param present the cluster member, or empty if the machine is away
- * @param hasPresentSecret whether it has presented a certificate issued under the current secret
+ * @param credential the ID needed to revoke the member; empty if unknown, as in a cluster without a secret
+ * @param joinedBy how the member joined: "invitation", "token", "secret", or empty if unknown. The value "its lb" marks
+ *     a backend that shares a machine with a load balancer
+ * @param present the cluster member, or empty if the machine is disconnected
+ * @param hasPresentSecret whether the member's certificate is based on the current cluster secret
  */
 public record MemberListing(
         String name,
@@ -31,7 +31,8 @@ public record MemberListing(
     }
 
     /**
-     * Returns whether this member knows the cluster secret. If so, it can be locked out only by rotating that secret.
+     * Returns whether this member knows the cluster secret. The only way to lock out such a member is to rotate the
+     * secret.
      */
     boolean holdsSecret() {
         return claims.unlimited();

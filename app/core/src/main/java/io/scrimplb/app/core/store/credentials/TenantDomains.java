@@ -12,8 +12,8 @@ import java.util.stream.Collectors;
 /** Tracks the set of domains for which tenants have valid credentials. Thread-safe. */
 public final class TenantDomains {
     /**
-     * Maximum interval between checks of the credentials. A change of the clock or a rotation of the secret can
-     * invalidate them without any change in the store.
+     * The maximum interval between credential checks. Periodic checks are needed because a clock change or secret
+     * rotation can invalidate a credential without changing the store.
      */
     private static final Duration RECHECK = Duration.ofSeconds(30);
 

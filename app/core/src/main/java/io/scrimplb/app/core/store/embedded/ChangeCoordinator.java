@@ -31,11 +31,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * Replicates configuration changes to all load balancers. Confined to the store's thread.
  *
- * <p>All changes go through one load balancer, the coordinator, so that only one of two competing edits succeeds. The
- * coordinator sends each change to its peers and waits for their acknowledgements.
+ * <p>One load balancer acts as the coordinator. The others forward their edits to it, so that two competing edits
+ * cannot both succeed. The coordinator sends each change to its peers and waits for their acknowledgements.
  *
- * <p>If the coordinator does not respond, the load balancer that received the edit commits it itself. It is harmless if
- * both end up committing the same revision.
+ * <p>If the coordinator does not respond, the forwarding load balancer commits the edit locally. Committing the same
+ * revision twice is harmless.
  */
 final class ChangeCoordinator {
     /** How long the coordinator waits for its peers to store a change. */
@@ -60,10 +60,8 @@ final class ChangeCoordinator {
     /**
      * Asks the coordinating load balancer to accept a revision.
      *
-     * <p>The coordinator may refuse because it lacks the revisions that this one builds on. A retry therefore includes
-     * them.
-     *
-     * @param history the sender's history of the document; empty on the first attempt
+     * @param history the document's earlier revisions. They are sent only on a retry, in case the coordinator is
+     *     missing some
      */
     record Proposal(Revision revision, Optional<DocumentHistory> history) {}
 
@@ -72,10 +70,10 @@ final class ChangeCoordinator {
     record Accepted(Replication replication) implements Decision {}
 
     /**
-     * The coordinator's rejection of a proposed revision.
+     * The coordinator's rejection of a proposal.
      *
-     * @param history the coordinator's history of the document; present if the proposal was not based on the
-     *     coordinator's current revision
+     * @param history the document's history as stored on the coordinator; present if the proposal conflicts with that
+     *     history
      */
     record Refused(StoreException.Kind kind, String message, Optional<DocumentHistory> history) implements Decision {}
 
@@ -88,8 +86,8 @@ final class ChangeCoordinator {
                     text -> RevisionCodec.readWithKey(text).orElseThrow());
 
     /**
-     * The request that proposes a revision to the coordinator. Its size limit is twice that of a document history,
-     * because embedding the history in a JSON string can double its length.
+     * Proposes a revision to the coordinator. The message may contain a document's history as a JSON string. Escaping
+     * can double the history's length, so the size limit is doubled too.
      */
     static final Question<Proposal, Decision> PROPOSE = new Question<>(
                     "config-propose", Codec.of(BINDING, Proposal.class), Codec.of(BINDING, Decision.class))
@@ -221,8 +219,8 @@ final class ChangeCoordinator {
     }
 
     /**
-     * Returns the id of the load balancer that commits all edits, or empty if it is this one. The oldest load balancer
-     * has that job, skipping any that do not answer replication requests.
+     * Returns the ID of the coordinator, or empty if this load balancer is the coordinator. The coordinator is the
+     * oldest load balancer that answers replication requests.
      */
     private Optional<String> coordinator() {
         return peers.view()
@@ -236,8 +234,8 @@ final class ChangeCoordinator {
     private void propose(Request request) {
         long millisLeft = request.deadline - worker.millis();
         if (millisLeft > 0 && request.proposed == null && !(peers.view().isPresent() && caughtUp.getAsBoolean())) {
-            // Postpone the edit until the latest documents have been fetched from the peers. Otherwise the revision
-            // that the client expects (If-Match) could be compared with an outdated one.
+            // Postpone the edit until we have fetched the latest documents from the peers. Otherwise the client's
+            // If-Match header could be checked against a stale revision.
             return;
         }
         Optional<String> coordinator = millisLeft > 0 ? coordinator() : Optional.empty();
@@ -266,8 +264,8 @@ final class ChangeCoordinator {
     }
 
     /**
-     * Returns the revision to propose for an edit. If possible, a retry reuses the previous attempt's revision. A
-     * coordinator may already have accepted that revision, so creating a new one could apply the edit twice.
+     * Returns the revision to propose for an edit. Retries reuse the same revision if possible. Otherwise, an edit that
+     * was already accepted could be applied twice.
      */
     private Revision revisionFor(Request request) throws StoreException {
         if (request.proposed == null || !(table.knows(request.proposed) || table.follows(request.proposed))) {
@@ -316,9 +314,8 @@ final class ChangeCoordinator {
     }
 
     /**
-     * Returns the error to report for a failed edit. This is normally the given refusal, which promises that nothing
-     * has changed. But if a coordinator never answered, it may have accepted the edit. In that case the error says that
-     * the outcome is unknown.
+     * Returns the error to report for a failed edit, normally {@code refusal}. If any attempt went unanswered, the edit
+     * may have been saved, so an "outcome unknown" error is returned instead.
      */
     private static StoreException unlessInDoubt(Request request, StoreException refusal) {
         return !request.inDoubt.isEmpty()
@@ -329,8 +326,8 @@ final class ChangeCoordinator {
 
     private CompletableFuture<Decision> decide(Member from, Proposal proposal) {
         if (!peers.otherIds().contains(from.id())) {
-            // Ignore a proposal from a sender that this load balancer does not see as a cluster member. Accepted
-            // revisions are sent only to members, so the sender would not receive its own change.
+            // Ignore the proposal, because the sender is not in our cluster view. Accepted revisions go only to members
+            // of the view, so the sender would miss its own change.
             return Peers.noAnswer();
         }
         proposal.history().ifPresent(this::merge);
@@ -354,8 +351,8 @@ final class ChangeCoordinator {
             table.append(revision);
             onChange.run();
         } else if (!table.knows(revision)) {
-            // This load balancer lacks the history that leads to this revision, so fetch it from the peers first. Do
-            // not answer yet; the sender will repeat its request.
+            // Earlier revisions are missing here, so fetch them from the peers first. Do not answer yet; the sender
+            // will retry.
             replicated.compareNow();
             return Peers.noAnswer();
         }

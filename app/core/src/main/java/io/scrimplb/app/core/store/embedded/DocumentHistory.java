@@ -20,10 +20,11 @@ import java.util.TreeSet;
 /**
  * The revisions of one document. Immutable.
  *
- * <p>A revision without a successor is called a head. One head is the current revision, and any others are conflicts.
- * Histories are merged by taking the union of their revisions, so the order in which changes arrive does not matter (a
- * state-based CRDT: Shapiro et al., 'Conflict-free Replicated Data Types', 2011). If two histories have diverged,
- * {@link DocumentMerge} adds a revision that replaces both current revisions.
+ * <p>A revision without a successor is called a head. One head is the current revision. Any other heads are conflicts.
+ *
+ * <p>Merging two histories takes the union of their revisions, so changes may arrive in any order. If the histories
+ * have diverged, {@link DocumentMerge} also adds a merge revision. This design is a state-based CRDT (Shapiro et al.,
+ * 'Conflict-free Replicated Data Types', 2011).
  */
 final class DocumentHistory {
     /** Maximum number of past revisions kept per document. */
@@ -36,8 +37,8 @@ final class DocumentHistory {
     static final int MAX_CHARS = 2 * DocumentContent.MAX_CHARS;
 
     /**
-     * How many ids to remember of revisions that were dropped from the history. The ids show that a returning load
-     * balancer's revision is merely old. If it has missed even more changes, its revision shows up as a conflict.
+     * How many IDs of discarded revisions to remember. A load balancer that rejoins the cluster may resend an old
+     * revision. Remembering the ID keeps that revision from being mistaken for a conflict.
      */
     static final int MAX_FORGOTTEN = 1_000;
 
@@ -72,10 +73,10 @@ final class DocumentHistory {
     }
 
     /**
-     * Creates a history from the revisions in {@code all}.
+     * Creates a history from the given revisions.
      *
-     * @param replaced the ids of revisions known to have been replaced, which need not be in {@code all}
-     * @return the history, or empty if no revision is left to be the current one
+     * @param replaced the ids of revisions known to have a successor. These revisions may be missing from {@code all}
+     * @return the history, or empty if every revision has been replaced
      */
     static Optional<DocumentHistory> of(DocumentKey key, Collection<Revision> all, Collection<String> replaced) {
         Map<String, Revision> byId = new LinkedHashMap<>();
@@ -106,8 +107,8 @@ final class DocumentHistory {
             if (replaced.contains(revision.id())) {
                 count++;
                 chars += revision.content().map(String::length).orElse(0);
-                // After one revision exceeds the limits, drop all older ones too, even small ones. This makes every
-                // load balancer keep the same revisions.
+                // Once a limit is exceeded, drop all older revisions, even if some would still fit. All load balancers
+                // then keep the same revisions.
                 full |= count > MAX_REVISIONS || chars > MAX_CHARS;
                 if (full) {
                     continue;
@@ -146,8 +147,7 @@ final class DocumentHistory {
         all.addAll(more);
         Set<String> allReplaced = new LinkedHashSet<>(replaced);
         allReplaced.addAll(moreReplaced);
-        // Keep the existing history if the combined one would have no current revision. Only corrupt data from a peer
-        // can cause that.
+        // Corrupt data from a peer could leave the history without a current revision. In that case, ignore the data.
         return of(key, all, allReplaced).orElse(this);
     }
 
@@ -186,10 +186,10 @@ final class DocumentHistory {
     }
 
     /**
-     * Returns whether revision {@code id} is current, or was followed only by ordinary edits and no merge.
+     * Returns whether revision {@code id} is still current, or has been followed only by plain edits and no merges.
      *
-     * <p>A load balancer confirms a revision as saved only if this is true. It cannot be true of two concurrent
-     * revisions, so at most one of them is confirmed by a majority.
+     * <p>A load balancer confirms a save only if this test passes. Two concurrent revisions cannot both pass, so at
+     * most one is confirmed by a majority.
      */
     boolean isUncontested(String id) {
         Optional<Revision> step = Optional.of(current());
@@ -201,10 +201,7 @@ final class DocumentHistory {
         return step.isPresent();
     }
 
-    /**
-     * Returns revision {@code id} if nothing has replaced it yet, which means that it is either current or an
-     * unresolved conflict.
-     */
+    /** Returns the revision with the given id, provided that it is the current revision or an unresolved conflict. */
     Optional<Revision> head(String id) {
         return revision(id).filter(revision -> !replaced.contains(id));
     }

@@ -22,15 +22,13 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Merges two histories of a document that was edited independently on two load balancers, for example during a network
- * partition.
+ * Merges two histories of a document. Histories diverge when two load balancers edit the document independently, for
+ * example during a network partition.
  *
- * <p>This is a three-way merge of each JSON key, at any depth; a list counts as one value. If only one side wrote a
- * key, its value is used. If both wrote different values, the later write wins and the earlier one is kept as a
- * conflict.
+ * <p>The merge is three-way and works key by key, including nested keys. Lists are treated as single values. If both
+ * sides changed a key differently, the later value wins and the earlier value is recorded as a conflict.
  *
- * <p>The result depends only on the two histories, so load balancers that merge concurrently produce identical
- * revisions.
+ * <p>The merge is deterministic, so all load balancers produce the same revision.
  */
 final class DocumentMerge {
     private static final JsonNode ABSENT = MissingNode.getInstance();
@@ -41,7 +39,7 @@ final class DocumentMerge {
 
     private final Side second;
 
-    /** The keys whose values lost in the merge, grouped by the revision that wrote them. */
+    /** The losing side of each merge conflict. Maps a revision to the keys where its value was overridden. */
     private final Map<Revision, List<String>> lost = new LinkedHashMap<>();
 
     private DocumentMerge(DocumentHistory later, DocumentHistory earlier) {
@@ -50,11 +48,11 @@ final class DocumentMerge {
     }
 
     /**
-     * Merges a peer's history of a document, {@code other}, into the local history, {@code own}.
+     * Merges a peer's history of a document into the local history.
      *
-     * @param valid tests the result of combining concurrent edits. If the test fails, the newer document is used whole
-     *     and the older one is kept as a conflict
-     * @return the merged history, or {@code own} itself if {@code other} contains nothing new
+     * @param valid validates a merge of concurrent edits. If the merge is invalid, the newer document wins and the
+     *     older document is recorded as a conflict
+     * @return the merged history, or {@code own} if {@code other} contains nothing new
      */
     static DocumentHistory of(DocumentHistory own, DocumentHistory other, Predicate<Revision> valid) {
         List<Revision> revisions = new ArrayList<>(other.revisions());
@@ -62,8 +60,8 @@ final class DocumentMerge {
         if (!own.knows(other.current().id()) && !other.knows(own.current().id())) {
             boolean ownIsLater = Revision.PRECEDENCE.compare(own.current(), other.current()) > 0;
             DocumentMerge merge = ownIsLater ? new DocumentMerge(own, other) : new DocumentMerge(other, own);
-            // Create a merge revision only if both sides contain new edits. If one side has added nothing but merges,
-            // let the other side win. Otherwise load balancers could keep merging each other's merges forever.
+            // Merge only if both histories contain new edits. A history that has gained only merge revisions is simply
+            // superseded. Otherwise each merge could trigger another merge on a peer, forever.
             if (!merge.second.edited) {
                 replaced.add(merge.second.current.id());
             } else if (!merge.first.edited) {
@@ -128,9 +126,9 @@ final class DocumentMerge {
         }
         boolean oneWins = Revision.PRECEDENCE.compare(oneWriter.get(), otherWriter.get()) > 0;
         Revision loser = oneWins ? otherWriter.get() : oneWriter.get();
-        // Attribute the conflict to the revision that wrote the losing value, so that the result does not depend on the
-        // order of merges. If several edits built up that value, the revision may hold only part of it. Then use the
-        // losing side's current revision instead.
+        // File the conflict under a revision that contains the whole losing value. Prefer the revision that last wrote
+        // the value, since that choice is independent of merge order. A value merged from several edits may be
+        // incomplete in that revision. In that case, use the losing side's current revision.
         boolean hasValue = json(loser).at(key).equals(oneWins ? other : one);
         lost.computeIfAbsent(hasValue ? loser : (oneWins ? second : first).current, any -> new ArrayList<>())
                 .add(key);
@@ -138,8 +136,8 @@ final class DocumentMerge {
     }
 
     /**
-     * Returns {@code conflict} with the content that the document would have if it had won: the content of {@code
-     * current}, with the overridden values put back. Operators see conflicts in this form.
+     * Returns a revision that shows what the current document would look like if the other side had won the conflict.
+     * Used for display to operators.
      */
     static Revision onTopOf(Revision current, Revision conflict) {
         if (conflict.provenance().kind() != Provenance.Kind.CONFLICT) {
@@ -162,8 +160,8 @@ final class DocumentMerge {
     }
 
     /**
-     * Copies the value at {@code key} from {@code source} into {@code target}, and returns the result. If the key is
-     * {@code /a/b} and the target has no object {@code /a}, all of {@code /a} is copied.
+     * Copies one value from {@code source} to {@code target}, and returns the result. If the target lacks the value's
+     * parent object, the whole parent is copied.
      */
     private static JsonNode with(JsonNode target, JsonPointer key, JsonNode source) {
         if (key.matches() || !(target instanceof ObjectNode object)) {
@@ -215,7 +213,7 @@ final class DocumentMerge {
         return json.isMissingNode() ? Optional.empty() : Optional.of(json.toString());
     }
 
-    /** One of the two histories being merged, reduced to the changes that the other has not seen. */
+    /** One side of a merge. Holds the changes that this side's history has and the other side's history lacks. */
     private static final class Side {
         private final Revision current;
 
@@ -249,10 +247,10 @@ final class DocumentMerge {
         }
 
         /**
-         * Estimates which keys {@code revision} changed when its predecessor is no longer available for comparison.
+         * Estimates which keys a revision changed. Used when the revision's parent is no longer available.
          *
-         * <p>It is compared with the latest revision that both histories share instead. If there is none, it is assumed
-         * to have changed every key, because a false conflict is better than a lost change.
+         * <p>The latest common revision of the two histories stands in for the parent. Without a common revision, every
+         * key counts as changed, because a false conflict is better than a lost change.
          */
         private void bridgeGap(Revision revision, DocumentHistory own, DocumentHistory other) {
             Stream.concat(own.revisions().stream(), other.revisions().stream())
@@ -276,8 +274,8 @@ final class DocumentMerge {
         private void compare(String key, JsonNode before, JsonNode after, Revision writer) {
             if (after.isObject() && (before.isObject() || before.isMissingNode())) {
                 if (before.isMissingNode() && after.isEmpty()) {
-                    // The revision created an empty object. Record that as a write to a dummy key inside the object. A
-                    // write to the object itself would cause a false conflict if the other side added keys to it.
+                    // Creating an empty object /a must not conflict with a concurrent write to /a/b. So record the
+                    // creation under the dummy key /a/~ instead of /a.
                     writers.merge(key + "/~", writer, LATER);
                 }
                 names(before, after)

@@ -40,7 +40,7 @@ final class DocumentTable {
     /** Number of most recently deleted documents whose history is kept. */
     static final int MAX_DELETED = 1_000;
 
-    /** Maximum number of problems listed in a rejection, which must fit in a message to a peer. */
+    /** Maximum number of problems to list when rejecting an edit. The list must fit in one cluster message. */
     static final int MAX_PROBLEMS = 20;
 
     private static final String ENDING = ".json";
@@ -112,11 +112,11 @@ final class DocumentTable {
     /**
      * Creates the revision for an edit without committing it.
      *
-     * <p>An edit normally gets a new revision even if it leaves the content unchanged. It must still override any
-     * earlier change that has not yet arrived from another load balancer.
+     * <p>Even a no-op edit gets a new revision, because it must override earlier changes that are still on their way
+     * from other load balancers.
      *
-     * <p>The exception is when such an edit is repeated while all load balancers are connected. This stops a script
-     * that keeps sending the same document from pushing real changes out of the history.
+     * <p>Repeated no-op edits share one revision, provided that all load balancers are connected. This keeps a script
+     * from flooding the history.
      *
      * @return the new revision, or the current revision if no new one is needed
      */
@@ -194,16 +194,17 @@ final class DocumentTable {
     }
 
     /**
-     * Adds a revision that another load balancer has already committed. The caller must first check {@link #follows}.
-     * As with {@link #merge}, the change shows in {@code current()} only after the next refresh.
+     * Adds a revision that another load balancer has already committed. Requires that {@link #follows} returns true for
+     * the revision. The result of {@code current()} does not change until the next refresh.
      */
     void append(Revision revision) {
         use(extended(revision));
     }
 
     /**
-     * Returns why this load balancer cannot confirm {@code revision} as saved: either the disk write failed, or the
-     * revision was merged with a concurrent change. Returns empty if it can confirm it.
+     * Checks that a revision was written to disk and was not merged with a concurrent change.
+     *
+     * @return the reason why the revision cannot be confirmed as saved, or empty if the check passes
      */
     Optional<String> objection(Revision revision) {
         boolean uncontested = history(revision.key())
@@ -221,8 +222,8 @@ final class DocumentTable {
     }
 
     /**
-     * Returns whether {@code revision} can be added without a merge, because it is based directly on the document's
-     * current revision. Any further parents must be open conflicts, which it resolves.
+     * Returns whether {@code revision} can be added without a merge. One of its parents must be the document's current
+     * revision. Any other parent must be an unresolved conflict.
      */
     boolean follows(Revision revision) {
         List<String> parents = revision.parents();
@@ -281,9 +282,8 @@ final class DocumentTable {
     }
 
     /**
-     * Returns true if merging two revisions has introduced no new validation problems. Changes to different keys can be
-     * valid separately but invalid together. Such changes must not be merged, because load balancers would ignore the
-     * invalid settings.
+     * Returns false if the merge introduced a new validation problem. Two changes can each be valid, yet contradict
+     * each other. Merging them would produce settings that load balancers ignore.
      */
     private boolean isValid(Revision merged, DocumentHistory one, DocumentHistory other) {
         List<String> problems = new ArrayList<>(rules.problems(Configuration.EMPTY.with(merged)));
@@ -340,7 +340,7 @@ final class DocumentTable {
         }
     }
 
-    /** Updates {@link #current} after {@link #merge}. */
+    /** Rebuilds the current configuration if a merge has changed any document. */
     void refresh() {
         if (stale) {
             publish();

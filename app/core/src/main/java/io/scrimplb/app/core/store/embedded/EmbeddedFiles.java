@@ -12,14 +12,14 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 
-/** The files of an embedded store, for moving its documents to and from another store. Not thread-safe. */
+/** Provides direct access to the embedded store's files, for importing and exporting documents. Not thread-safe. */
 public final class EmbeddedFiles implements AutoCloseable {
     /** Maximum number of documents in the embedded store, excluding deleted documents. */
     public static final int MAX_DOCUMENTS = DocumentTable.MAX_DOCUMENTS;
 
     /**
-     * How many revisions of a document the embedded store can recognize. It keeps the newest in full, and only the ids
-     * of the rest.
+     * The number of revisions that the embedded store remembers per document. Recent revisions are kept in full, and
+     * older revisions only as ids.
      */
     public static final int MAX_REMEMBERED = 1 + DocumentHistory.MAX_REVISIONS + DocumentHistory.MAX_FORGOTTEN;
 
@@ -27,7 +27,7 @@ public final class EmbeddedFiles implements AutoCloseable {
     private final DocumentTable table;
 
     /**
-     * Reads the files, which may be in use by a load balancer.
+     * Reads the embedded store's files. Safe even while the load balancer is running.
      *
      * @param state the load balancer's state directory
      */

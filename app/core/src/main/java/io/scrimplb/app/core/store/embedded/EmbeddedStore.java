@@ -38,8 +38,8 @@ import org.slf4j.LoggerFactory;
 public final class EmbeddedStore implements ConfigStore {
 
     /**
-     * Maximum time that {@link #save} blocks. A save takes eight seconds if the coordinator hangs, and longer only if
-     * the disk hangs.
+     * The timeout for {@link #save}. Only a hung disk should trigger this timeout, because the wait for a coordinator
+     * ends after eight seconds.
      */
     private static final long SAVE_SECONDS = 15;
 
@@ -242,8 +242,8 @@ public final class EmbeddedStore implements ConfigStore {
 
     @Override
     public boolean isCaughtUp() {
-        // A process that was frozen, for example in a suspended VM, may have missed changes. Check for that here,
-        // because the store's thread may not have cleared caughtUp yet.
+        // A process may miss changes while it is frozen, for example in a suspended VM. Right after the process
+        // resumes, caughtUp may still be true, so also check for a recent freeze.
         return !pauses.isStale() && caughtUp;
     }
 

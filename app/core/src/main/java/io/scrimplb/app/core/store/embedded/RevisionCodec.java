@@ -35,8 +35,8 @@ import org.slf4j.LoggerFactory;
  */
 final class RevisionCodec {
     /**
-     * Maximum length of an encoded history. It has room for the current revision, 20 conflicts, the retained older
-     * revisions and the ids of discarded revisions, even if JSON escaping doubles the length of the content.
+     * Maximum length of an encoded history. A full history with 20 conflicts fits, even if JSON escaping doubles its
+     * size.
      */
     static final int MAX_HISTORY_CHARS = 2 << 20;
 
@@ -54,7 +54,7 @@ final class RevisionCodec {
 
     private RevisionCodec() {}
 
-    /** Writes a history for another load balancer, with the key of the document on the first line. */
+    /** Encodes a document's history for sending to a peer. The first line holds the document's key. */
     static String writeWithKey(DocumentHistory history) {
         return history.key() + "\n" + write(history);
     }
@@ -87,8 +87,8 @@ final class RevisionCodec {
     static String write(DocumentHistory history) {
         List<Revision> revisions = history.revisions();
         StringBuilder text = new StringBuilder();
-        // The first line lists the ids of replaced revisions. Leave out those that a stored revision names as its
-        // parent, because the reader can infer them.
+        // The first line lists the IDs of superseded revisions. Omit the parents of stored revisions, because the
+        // reader can infer those.
         Set<String> parents = new HashSet<>();
         revisions.forEach(revision -> parents.addAll(revision.parents()));
         List<String> forgotten =
@@ -143,9 +143,9 @@ final class RevisionCodec {
     private record FirstLine(@JsonProperty(required = true) List<String> replaced) {}
 
     /**
-     * A revision as it is saved and sent.
+     * The JSON form of a revision, for storage and replication.
      *
-     * @param kind the name of the {@link Provenance.Kind}; absent for a plain edit
+     * @param kind the name of a {@link Provenance.Kind} constant; absent for a plain edit
      */
     record Line(
             String id,

@@ -25,8 +25,8 @@ import java.util.concurrent.CompletableFuture;
  */
 final class SharedDocuments implements TableStorage<DocumentHistory> {
     /**
-     * Defines the replicated table of document histories. The timeout ends the wait for a peer that never answers,
-     * because it is hung or uses a database instead of this table.
+     * Defines the replicated table of document histories. The timeout is needed because a peer may never answer: it may
+     * be hung, or may keep its configuration in a database.
      */
     static final TableDefinition<DocumentHistory> DEFINITION = TableDefinition.of(
                     "config", RevisionCodec.HISTORIES, history -> history.key().toString(), DocumentHistory::digest)
@@ -34,14 +34,14 @@ final class SharedDocuments implements TableStorage<DocumentHistory> {
             .withTimeout(Duration.ofSeconds(10));
 
     /**
-     * After receiving this many changed documents from a peer that has just joined, this load balancer assumes that its
-     * own configuration is badly out of date. It reports itself as not ready until it has fetched the rest.
+     * Number of changed documents at which the local configuration counts as badly out of date. If a new peer's changes
+     * reach this number, this load balancer reports "not ready" until it has fetched them all.
      */
     static final int FAR_BEHIND = 16;
 
     /**
-     * How long a starting load balancer waits to find a majority of the known load balancers before it relies on its
-     * own copy of the configuration. Load balancers that start together find each other within this time.
+     * How long to wait at startup for a majority of the known load balancers. After that, the local copy of the
+     * configuration is used. The wait is long enough for load balancers that start together to find each other.
      */
     static final long MEETING_MILLIS = 3_000;
 
@@ -60,8 +60,8 @@ final class SharedDocuments implements TableStorage<DocumentHistory> {
     private final Runnable onChange;
 
     /**
-     * The number of new or changed documents received so far from each newly joined peer, by member ID. A peer is
-     * removed from the map when the initial fetch from it ends.
+     * Counts the new or changed documents received from each peer, keyed by member ID. Contains only the peers whose
+     * initial fetch is still in progress.
      */
     private final Map<String, Integer> fetchedByPeer = new HashMap<>();
 
@@ -71,7 +71,10 @@ final class SharedDocuments implements TableStorage<DocumentHistory> {
     private long meetingUntil;
     private volatile boolean starting = true;
 
-    /** @param onChange runs on the worker after the documents or {@link #isCaughtUp} may have changed, and at least once a second */
+    /**
+     * @param onChange called on the worker at least once a second. It is also called after any change to the documents
+     *     or to the result of {@link #isCaughtUp}
+     */
     SharedDocuments(DocumentTable table, Peers peers, Roster roster, Worker worker, Runnable onChange) {
         this.table = table;
         this.peers = peers;

@@ -22,8 +22,8 @@ final class MachineRequests {
     /**
      * Asks the provider to create a machine.
      *
-     * @throws OrderRejectedException if it is certain that no machine was created: connecting failed, or the status is
-     *     4xx other than 408 (timeout) and 409 (conflict)
+     * @throws OrderRejectedException if the machine was definitely not created. This is the case after a failure to
+     *     connect, and after any 4xx status except 408 and 409
      */
     static void create(JsonApi api, String path, JsonNode body) throws IOException {
         try {

@@ -16,8 +16,10 @@ import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 
 /**
- * Runs each machine as a local process; Linux only. A machine's processes are identified by an environment variable, so
- * any orchestrator running as the same user can find them, and PID reuse is harmless.
+ * Simulates machines by starting local processes. Linux only.
+ *
+ * <p>The processes are tracked by an environment variable rather than by PID. This is safe against PID reuse, and lets
+ * other orchestrators of the same user find the processes.
  */
 final class ProcessActuator implements Actuator {
     private static final String MARK = "ORCHESTRATED_MACHINE";

@@ -16,11 +16,12 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * The load balancer services that the orchestrator depends on. All of them are thread-safe.
+ * Gives the orchestrator access to the rest of the load balancer. All components are thread-safe.
  *
- * @param cluster provides the cluster view, which includes backends. Not called before startup
- * @param leaveOutOfDns removes the load balancer with the given ID from DNS for the given duration
- * @param divideChecks see {@link io.scrimplb.app.routing.health.SharedHealthChecks#follow}
+ * @param cluster supplies the cluster membership, including backends. It is not called before startup
+ * @param leaveOutOfDns temporarily removes a load balancer from DNS, given its ID and a duration
+ * @param divideChecks divides the health checks among members; see {@link
+ *     io.scrimplb.app.routing.health.SharedHealthChecks#follow}
  */
 public record OrchestratorContext(
         Peers peers,

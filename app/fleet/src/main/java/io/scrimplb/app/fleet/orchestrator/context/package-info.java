@@ -1,6 +1,6 @@
 /**
- * The load balancer services that the orchestrator depends on. This is a separate package so that creating the context
- * does not load any orchestrator classes.
+ * Services that the load balancer provides to the orchestrator. This package is separate so that setting up the
+ * services loads no orchestrator classes.
  */
 @NullMarked
 package io.scrimplb.app.fleet.orchestrator.context;

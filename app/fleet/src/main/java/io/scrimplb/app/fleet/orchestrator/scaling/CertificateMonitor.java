@@ -72,9 +72,9 @@ final class CertificateMonitor {
     private final Map<String, Target> targets = new HashMap<>();
 
     /**
-     * @param ask requests the host names from the load balancer with the given ID
-     * @param blocking runs the probes
-     * @param owner the executor to which this object is confined
+     * @param ask given a load balancer's ID, asks which host names it serves
+     * @param blocking the executor for TLS probes, which may block
+     * @param owner the executor on which this object's methods must run
      */
     CertificateMonitor(Consumer<String> ask, Probe probe, Executor blocking, Executor owner) {
         this.ask = ask;
@@ -134,7 +134,8 @@ final class CertificateMonitor {
         List<String> faults = new ArrayList<>();
         Set<Integer> failed = new HashSet<>();
         for (ServedName name : names) {
-            // Skip ports that have already failed, or a firewall would cause one timeout per name.
+            // Do not retry a port that has failed. If a firewall is dropping packets, we would wait for a timeout on
+            // every host name.
             if (!failed.contains(name.port()) && !Thread.currentThread().isInterrupted()) {
                 try {
                     X509Certificate leaf = probe.shown(new InetSocketAddress(host, name.port()), name.example());
@@ -157,8 +158,8 @@ final class CertificateMonitor {
     }
 
     /**
-     * Returns one problem for each load balancer that was found to present an invalid certificate. The problem stays
-     * until a complete scan finds nothing wrong; a scan in which a connection failed does not clear it.
+     * Returns a problem for each load balancer that has presented an invalid certificate. The problem is cleared when a
+     * later scan reaches every port and finds only valid certificates.
      */
     List<Problem> problems() {
         List<Problem> problems = new ArrayList<>();

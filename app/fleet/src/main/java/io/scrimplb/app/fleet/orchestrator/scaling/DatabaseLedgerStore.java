@@ -16,11 +16,10 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Stores the ledger (the list of ordered machines) in a PostgreSQL row. Thread-safe.
+ * Stores the ledger (the list of provisioned machines) in a PostgreSQL row. Thread-safe.
  *
- * <p>The same row holds the lease that makes one orchestrator the master. On every write, the database checks the
- * lease's holder and term, and the ledger's version. A former master therefore cannot change anything, even if its
- * clock is wrong.
+ * <p>The row also holds the master orchestrator's lease. A write succeeds only if the writer holds the lease and has
+ * read the latest ledger. This locks out a former master, even if its clock is wrong.
  */
 final class DatabaseLedgerStore implements LedgerStore, AutoCloseable {
     private static final int SCHEMA_VERSION = 2;
@@ -57,11 +56,10 @@ final class DatabaseLedgerStore implements LedgerStore, AutoCloseable {
     }
 
     /**
-     * Acquires or renews the database lease, which gives one orchestrator the right to add and remove machines. Any
-     * ledger passed to {@code propose} is written first. Blocks. Must be called at each heartbeat, from a single
-     * thread.
+     * Writes any pending ledger update, and then acquires or renews the lease. Only the lease holder may add and remove
+     * machines. This method blocks. Call it at each heartbeat, always from the same thread.
      *
-     * @param master whether this orchestrator is the master; if not, the database is not contacted
+     * @param master whether this orchestrator is the master. If false, the database is not contacted
      */
     void renew(boolean master) {
         Optional<Ledger> writing;

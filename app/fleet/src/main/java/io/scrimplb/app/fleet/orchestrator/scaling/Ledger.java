@@ -14,16 +14,15 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The persistent list of the machines that the orchestrator has ordered. Each master orchestrator takes it over from
- * the previous one. Only machines listed here are ever removed.
+ * The persistent record of the machines that the orchestrator has provisioned. The orchestrator never removes any other
+ * machine.
  *
- * <p>The ledger has no timestamps, because the masters' clocks may differ. A new master restarts all timers instead.
+ * <p>A new master orchestrator inherits the ledger and restarts all timers. The ledger has no timestamps, because
+ * clocks may differ between hosts.
  *
- * @param machines the machines, oldest first. Required in JSON, so that a damaged ledger is not mistaken for an empty
- *     one
- * @param failures the number of consecutive failed orders per group
- * @param balancers all known load balancers, as {@code name@address}. The master uses them to tell whether it can reach
- *     a majority
+ * @param machines the machines, oldest first. The JSON field is mandatory, so that a damaged ledger does not look empty
+ * @param failures the number of consecutive provisioning failures in each group
+ * @param balancers all known load balancers, as {@code name@address}; used for majority checks
  */
 record Ledger(
         @JsonUnwrapped Version version,
@@ -33,8 +32,8 @@ record Ledger(
     static final Ledger EMPTY = new Ledger(new Version(0, 0), List.of(), Map.of(), Set.of());
 
     /**
-     * This limit and {@link #MAX_BALANCERS} ensure that a ledger fits in one message. A machine takes 130 characters,
-     * and a load balancer takes 120.
+     * These two limits keep a ledger small enough for one cluster message. When encoded, a machine entry has 130
+     * characters and a load balancer entry has 120.
      */
     static final int MAX_MACHINES = 250;
 
@@ -77,8 +76,8 @@ record Ledger(
         /** The removal request is retried until the provider confirms it. */
         REMOVING,
         /**
-         * The provider has confirmed that the machine is gone. The removal is repeated later, in case a delayed create
-         * request has brought the machine into existence after all.
+         * The provider has confirmed that the machine does not exist. The removal is repeated later, in case our
+         * original request to create the machine is still pending.
          */
         REMOVED
     }

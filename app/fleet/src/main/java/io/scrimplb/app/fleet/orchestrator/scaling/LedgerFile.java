@@ -5,7 +5,7 @@ import io.scrimplb.app.fleet.orchestrator.scaling.PrimaryLedgerStore.Saved;
 import io.scrimplb.seed.io.JsonBinding;
 import java.io.IOException;
 
-/** The file in which an orchestrator keeps its list of ordered machines across restarts. Not thread-safe. */
+/** Saves the list of machines that the orchestrator has requested, so that it survives restarts. Not thread-safe. */
 final class LedgerFile implements PrimaryLedgerStore.Disk {
     private static final String NAME = "orchestrator.json";
 

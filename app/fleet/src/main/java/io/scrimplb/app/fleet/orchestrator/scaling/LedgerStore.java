@@ -4,17 +4,16 @@ import io.scrimplb.app.model.problem.Problem;
 import java.util.Optional;
 
 /**
- * Stores the ledger, which lists the machines that the orchestrator has ordered. Ensures that only one master
- * orchestrator at a time can change the ledger, and that a new master never orders the same machine again. Never
- * blocks.
+ * Stores the ledger, which is the list of provisioned machines. Only the current master orchestrator can write to the
+ * store. The ledger survives a change of master, so no machine is provisioned twice. No method blocks.
  */
 interface LedgerStore {
     /**
-     * Returns the list of ordered machines if this orchestrator may act on it now. Returns empty if it has no right to
-     * change the list, or if a change passed to {@code propose} is not yet stored durably.
+     * Returns the ledger, or empty if this orchestrator must not act now. To act, the orchestrator needs the right to
+     * change the ledger, and all proposed changes must be stored durably.
      *
-     * <p>Pass the term of the ledger's version along with provider calls, so that a provider can reject late calls from
-     * a former master.
+     * <p>The ledger's version contains a term number, which identifies the current master. Pass this number to the
+     * machine provider, so that the provider can reject late calls from a former master.
      */
     Optional<Ledger> held();
 
@@ -24,8 +23,8 @@ interface LedgerStore {
     void propose(Ledger next);
 
     /**
-     * Returns the reason why the master orchestrator cannot add or remove machines. Returns empty if it can, or if it
-     * is only waiting for a ledger write to finish.
+     * Returns the problem that keeps the master orchestrator from adding or removing machines, if any. A pending ledger
+     * write does not count as a problem.
      */
     Optional<Problem> obstacle();
 }

@@ -95,8 +95,8 @@ final class LoadCollector {
     }
 
     /**
-     * Looks up which backends run each autoscaled application, and whether they can serve requests. This needs no
-     * messages, because every load balancer already knows.
+     * Updates the list of backends for each autoscaled application, including their health. The data comes from the
+     * local status, so no messages are sent.
      */
     void refreshOffers() {
         if (applications.isEmpty()) {

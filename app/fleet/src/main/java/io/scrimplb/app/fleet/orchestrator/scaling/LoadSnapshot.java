@@ -99,8 +99,8 @@ record LoadSnapshot(
         if (known.length == 0 || serving.isEmpty()) {
             return Optional.empty();
         }
-        // Count the load balancers that have sent no load report, and mark the result as incomplete if there are any.
-        // They may still be serving clients, and may even be the busiest.
+        // A load balancer that has sent no load report may still be very busy, so its silence makes the result
+        // incomplete.
         long silent = group.application().isPresent()
                 ? 0
                 : loadBalancers().filter(member -> report(member).isEmpty()).count();

@@ -47,8 +47,8 @@ public final class Orchestrator implements AutoCloseable {
     private static final Duration CLOSE_LIMIT = Duration.ofSeconds(1);
 
     /**
-     * How long the name servers are asked to omit a load balancer that is being removed. The master orchestrator
-     * repeats the request every second. If the master fails, this is long enough for another one to take over.
+     * How long a departing load balancer stays excluded from DNS after each exclusion request. The master repeats the
+     * request every second, so this only has to bridge a master failover.
      */
     private static final Duration OUT_OF_DNS = Duration.ofMinutes(1);
 
@@ -60,7 +60,7 @@ public final class Orchestrator implements AutoCloseable {
     private final String self;
     private final OrchestratorRoles roles = new OrchestratorRoles(now());
 
-    /** Stores the list of ordered machines in a file. Empty if {@code database} stores the list instead. */
+    /** The file store for the list of machines. Empty if a database is used instead. */
     private final Optional<PrimaryLedgerStore> local;
 
     private final Optional<DatabaseLedgerStore> database;
@@ -237,8 +237,8 @@ public final class Orchestrator implements AutoCloseable {
                 worker.execute(() -> controller.finished(outcome));
             });
         });
-        // When scaling down removes a load balancer, take it off the list of known load balancers. The cluster would
-        // otherwise keep waiting for it to confirm configuration changes and drains.
+        // Drop the machines being removed from the roster. Otherwise, configuration changes and drains would wait in
+        // vain for their confirmation.
         controller.ledger().machines().stream()
                 .filter(machine -> machine.state().compareTo(State.REMOVING) >= 0 && !config.dryRun())
                 .forEach(machine -> context.roster().forget(machine.name()));
@@ -320,9 +320,10 @@ public final class Orchestrator implements AutoCloseable {
     }
 
     /**
-     * Tells the master orchestrator to stop waiting for unreachable load balancers. It also stops waiting for any
-     * machines that an earlier master may have ordered. Does nothing and returns false if this member is not the
-     * master.
+     * Tells the master orchestrator to proceed without waiting for unreachable load balancers or for its predecessor's
+     * list of machines. Does nothing on other orchestrators.
+     *
+     * @return whether this orchestrator is the master
      */
     public boolean forgetAbsent() {
         boolean leads = master;
@@ -336,8 +337,8 @@ public final class Orchestrator implements AutoCloseable {
     }
 
     /**
-     * Stops the orchestrator without waiting for or interrupting a running provider call. The next master will find the
-     * affected machine in the ledger.
+     * Stops the orchestrator. Any call to the hosting provider is left running. The machine in that call is already
+     * recorded, so the next master can follow up.
      */
     @Override
     public void close() {

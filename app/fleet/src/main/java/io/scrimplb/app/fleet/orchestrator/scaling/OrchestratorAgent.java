@@ -46,8 +46,8 @@ public final class OrchestratorAgent {
     private boolean stopping;
 
     /**
-     * @param capacity whether clients are sent to this load balancer
-     * @param stop initiates the same shutdown as SIGTERM; must not block
+     * @param capacity whether this load balancer serves clients
+     * @param stop starts a graceful shutdown, as SIGTERM does; must not block
      */
     public OrchestratorAgent(
             OrchestratorContext context,
@@ -88,9 +88,9 @@ public final class OrchestratorAgent {
     }
 
     /**
-     * Takes the members in {@code ids} out of service, because their machines are about to be removed. A listed backend
-     * gets no more requests from this load balancer. If this load balancer is listed, it shuts down. Only machines
-     * created by the orchestrator are affected.
+     * Takes the given members out of service before their machines are removed. Backends stop receiving requests from
+     * this load balancer. If the list includes this load balancer, it shuts down. Machines that the orchestrator did
+     * not create are ignored.
      */
     synchronized void retire(List<String> ids) {
         ClusterView view = context.cluster().get().view();
@@ -116,8 +116,7 @@ public final class OrchestratorAgent {
             figures.put(LoadReport.key(name, Metric.CONNECTIONS), (double) load.inFlight());
             figures.put(LoadReport.key(name, Metric.P99), 1e3 * load.p99Seconds());
         });
-        // The connection count of the whole load balancer includes idle client connections, unlike the per-application
-        // counts above.
+        // Unlike the per-application counts above, this total includes idle client connections.
         long connections = traffic.listeners().stream()
                 .mapToLong(ListenerCounters::connections)
                 .sum();

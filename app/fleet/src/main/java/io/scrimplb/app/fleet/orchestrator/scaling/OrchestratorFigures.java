@@ -11,9 +11,9 @@ import java.util.stream.Collectors;
 /**
  * A snapshot of an orchestrator's metrics.
  *
- * @param term a number that increases with each new master orchestrator; 0 unless this is the master and it has started
- *     scaling
- * @param groups machine counts keyed by group name; empty unless this is the master
+ * @param term the master's term number, which increases with each new master. 0 on other orchestrators, and before
+ *     scaling starts
+ * @param groups the machine counts by group name. Filled in only on the master
  * @param decisions the number of scaling decisions of each kind, such as {@code machine-ordered}
  */
 public record OrchestratorFigures(
@@ -41,8 +41,8 @@ public record OrchestratorFigures(
     public record Machines(int wanted, int present) {}
 
     /**
-     * The kinds of scaling decision. Each has a counter that is exported as 0 from startup. If a counter first appeared
-     * with the value 1, Prometheus would not count that as an increase.
+     * The kinds of scaling decision. Their counters are registered at startup, because Prometheus must see the value 0
+     * to detect the first increase.
      */
     private static final List<String> DECISIONS = List.of(
             "machine-ordered",

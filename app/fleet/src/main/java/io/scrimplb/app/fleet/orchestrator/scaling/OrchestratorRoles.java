@@ -22,22 +22,16 @@ final class OrchestratorRoles {
     static final long BEAT_MILLIS = 250;
 
     /**
-     * An orchestrator is considered dead after six missed heartbeats. The cluster view takes up to 4 s to drop a hung
-     * member, or longer in a large cluster.
+     * An orchestrator is considered dead after six missed heartbeats. We do not rely on the cluster's failure
+     * detection, which can take 4 s or more.
      */
     private static final long SILENCE_MILLIS = 1_500;
 
     /** An orchestrator's priority for becoming the master, from highest to lowest. */
     enum Rank {
-        /**
-         * The orchestrator that is configured as {@code primary}, once it has started writing the ledger of ordered
-         * machines.
-         */
+        /** The configured {@code primary}, after it has taken charge of ordering machines. */
         WRITER,
-        /**
-         * The orchestrator that is configured as {@code primary}, before it has started writing the ledger of ordered
-         * machines.
-         */
+        /** The configured {@code primary}, before it has taken charge of ordering machines. */
         PRIMARY,
         OTHER
     }
@@ -91,8 +85,8 @@ final class OrchestratorRoles {
     }
 
     /**
-     * Returns whether this orchestrator has listened long enough to have heard a heartbeat from every other one. The
-     * listening period starts over at startup, after this process was suspended, and when a load balancer joins.
+     * Returns whether enough time has passed for heartbeats from all other orchestrators to arrive. The wait begins at
+     * startup. It begins again when a load balancer joins or this process resumes after a suspension.
      */
     boolean isSettled() {
         return ticked >= listenUntil;

@@ -120,8 +120,8 @@ final class OrchestratorStatus {
                         .toList(),
                 share.stream().map(Member::name).toList(),
                 leading.map(master -> MasterStatus.of(master.controller())));
-        // If a subject already had a problem, keep the original start time. A problem is shown only once it is a few
-        // seconds old, so restarting the clock whenever its text changes could hide it forever.
+        // Keep a problem's original start time even if its text has changed. Problems are hidden for their first few
+        // seconds, so resetting the time on every change could hide a problem forever.
         Map<Subject, Instant> since = new HashMap<>();
         published.problems().forEach(problem -> since.put(problem.subject(), problem.since()));
         Map<String, Problem> problems = new TreeMap<>();

@@ -24,7 +24,8 @@ public final class OrchestratorTopics {
     public static final String NAMES_REQUEST = "orchestrator-names";
 
     /**
-     * The topic on which the master orchestrator broadcasts the IDs of the members whose machines are being removed.
+     * The master orchestrator uses this topic to announce which members are being removed. A message is a list of
+     * member IDs.
      */
     public static final String RETIRE = "orchestrator-retire";
 
@@ -36,7 +37,7 @@ public final class OrchestratorTopics {
     /**
      * Signals that the sender is running an orchestrator.
      *
-     * @param ledger the sender's copy of the list of ordered machines; empty if that list is kept in a database
+     * @param ledger the sender's record of provisioned machines; empty if a database stores the record
      */
     record Heartbeat(OrchestratorRoles.Rank rank, Optional<Ledger> ledger) {}
 

@@ -9,21 +9,19 @@ import java.util.Optional;
 import java.util.function.LongSupplier;
 
 /**
- * Stores the ledger of ordered machines on the disk of the orchestrator that is configured as {@code primary}. Used
- * when there is no database. Not thread-safe.
+ * Stores the ledger on the primary orchestrator's disk. Used in clusters without a database. The ledger lists the
+ * machines that have been ordered from providers. Not thread-safe.
  *
- * <p>The other orchestrators keep replicas, which may lack the latest order. If one of them becomes the primary, it
- * therefore waits before scaling, until any machine already ordered has had time to join.
- *
- * <p>A new primary also adds the machines from all other replicas to its ledger. This only records those machines; it
- * never orders them again.
+ * <p>The other orchestrators keep replicas, which may be missing a recently ordered machine. A new primary therefore
+ * gives such machines time to join before it starts scaling. The new primary also merges the replicas into its ledger.
+ * Merging never repeats an order.
  */
 final class PrimaryLedgerStore implements LedgerStore {
     /**
      * The ledger as saved on disk.
      *
-     * @param writer true if this orchestrator maintained the ledger itself, false if it is a replica of another
-     *     orchestrator's ledger
+     * @param writer true if this orchestrator wrote the ledger, false if the ledger was copied from another
+     *     orchestrator
      */
     record Saved(Ledger ledger, boolean writer) {
         static final Saved NONE = new Saved(Ledger.EMPTY, false);
@@ -45,8 +43,8 @@ final class PrimaryLedgerStore implements LedgerStore {
     private Ledger ledger;
     private boolean writer;
     /**
-     * The number that identifies this process's period as master orchestrator. Each new master picks a higher one. It
-     * is 0 while this process may not change the ledger.
+     * The term number, which increases with each new master orchestrator. Zero while this process is not allowed to
+     * change the ledger.
      */
     private long term;
 
@@ -57,8 +55,8 @@ final class PrimaryLedgerStore implements LedgerStore {
 
     /**
      * @param name the name of this member
-     * @param epochMillis the wall clock. Each new master needs a higher term number than its predecessors, and deriving
-     *     it from the time ensures that even if all ledgers are lost
+     * @param epochMillis the wall clock. Term numbers are derived from it, so they keep increasing even if all ledgers
+     *     are lost
      */
     PrimaryLedgerStore(
             OrchestratorConfig config,
@@ -70,8 +68,7 @@ final class PrimaryLedgerStore implements LedgerStore {
         this.roles = roles;
         this.disk = disk;
         this.epochMillis = epochMillis;
-        // If no primary is configured, treat this orchestrator as the primary. The configuration allows that only in a
-        // dry run.
+        // The "primary" setting may be omitted only in a dry run. This orchestrator then acts as the primary.
         this.primaryName = config.primary().orElse(name);
         this.primary = primaryName.equals(name);
         this.waitMillis = config.groups().stream()
@@ -104,8 +101,7 @@ final class PrimaryLedgerStore implements LedgerStore {
         } else if (sameTerm) {
             ledger = later ? theirs : ledger;
         } else if (sender == Rank.WRITER) {
-            // The sender is the primary orchestrator, so replace our list of machines with its list. But if ours has a
-            // machine that the primary does not know yet, keep ours, so that the machine is not forgotten.
+            // Adopt the primary orchestrator's ledger, but only if it includes all the machines in our ledger.
             ledger = theirs.withMachinesOf(ledger).equals(theirs) ? theirs : ledger;
         } else if (primary && roles.isMaster()) {
             ledger = later ? theirs.withMachinesOf(ledger) : ledger.withMachinesOf(theirs);
@@ -118,8 +114,8 @@ final class PrimaryLedgerStore implements LedgerStore {
      */
     void tick(long now) {
         if (!primary || !roles.isMaster()) {
-            // If another orchestrator is the master, give up the right to change the ledger. Two orchestrators may both
-            // have gained that right while they could not see each other, and only one may keep it.
+            // After a network partition, two orchestrators may both consider themselves the ledger's writer. Step down
+            // if another orchestrator is the master.
             writer &= roles.master().isEmpty();
             term = 0;
             waitingSince = now;
@@ -149,8 +145,8 @@ final class PrimaryLedgerStore implements LedgerStore {
     }
 
     /**
-     * Lets a new primary orchestrator start scaling at once. Normally it first waits for machines that its predecessor
-     * may have ordered to join the cluster. Call this when the operator has confirmed that there are none.
+     * Lets a new primary orchestrator start scaling at once. Normally it waits first, in case machines ordered by the
+     * previous primary are still starting. Call this when the operator has confirmed that there are no such machines.
      */
     void skipWait() {
         skipWait = true;

@@ -70,8 +70,8 @@ final class Providers {
     }
 
     /**
-     * Masks secrets in an error message, which is visible to users with the viewer role. A command or provider may echo
-     * credentials, possibly in truncated form.
+     * Masks any credentials that a command or provider has echoed in an error message. Read-only users can see these
+     * messages.
      */
     private String withoutSecrets(String text) {
         return secret.map(key -> text.replace(key.reveal(), "***"))

@@ -37,26 +37,23 @@ final class Scaler {
     private static final Backoff ORDER_RETRY = Backoff.ofMillis(RETRY_MILLIS, 64 * RETRY_MILLIS);
 
     /**
-     * If the load has not been checked for longer than this, the scaler's timers for load and machines start over. It
-     * cannot know, for example, whether the load stayed high in the meantime.
+     * The longest allowed gap between two load checks. After a longer gap, the scaler restarts its timers, because the
+     * load during the gap is unknown.
      */
     private static final long GAP_MILLIS = 5_000;
 
     /**
-     * How many seconds of high load are cancelled out by one second of normal load. A machine is ordered only when
-     * enough high-load time has built up, so occasional spikes never trigger an order.
+     * One second of normal load cancels out three seconds of high load. This keeps occasional spikes from triggering a
+     * scale-up.
      */
     private static final int PAUSE_WEIGHT = 3;
 
-    /**
-     * The warning about a failed machine order is cleared once the group has not needed another machine for this long.
-     * No order is placed in that time, so no success could clear it.
-     */
+    /** How long to keep warning that a machine could not be created, once the machine is no longer needed. */
     private static final long UNWANTED_MILLIS = 3_600_000;
 
     /**
-     * A request to the hosting provider to create or remove {@code machine}. The machine's state says which: {@code
-     * ORDERED} means create, and any other state means remove.
+     * A call to the hosting provider. It creates the machine if the machine's state is {@code ORDERED}, and removes the
+     * machine otherwise.
      */
     record Call(Machine machine, long term) {
         boolean adds() {
@@ -73,8 +70,8 @@ final class Scaler {
     record Outcome(Call call, Optional<String> failure, boolean refused) {}
 
     /**
-     * A scaling decision: the updated list of machines, an event to report, and a request for the provider. The caller
-     * must store {@code ledger} durably before acting on the other two.
+     * A scaling decision. The caller must save {@code ledger}, the updated list of machines, durably before it reports
+     * the event or calls the provider.
      */
     record Step(Ledger ledger, Optional<ClusterEvent> event, Optional<Call> call) {}
 
@@ -83,8 +80,8 @@ final class Scaler {
     private final boolean dryRun;
     private final RandomGenerator random;
     /**
-     * When each machine's current timeout started. For a running machine, this is when it was last seen in the cluster.
-     * For other machines, it is normally when they entered their current state.
+     * When each machine entered its current state or, for a running machine, when it was last seen. Timeouts are
+     * measured from this time.
      */
     private final Map<Machine, Long> since = new HashMap<>();
 
@@ -93,9 +90,8 @@ final class Scaler {
     private Demand demand = new Demand(Demand.Kind.SAME, "not evaluated yet");
     private long demandSince;
     /**
-     * The accumulated time of high load, in milliseconds. It grows while a scaling rule calls for more machines, and
-     * shrinks otherwise. It must reach the configured {@code sustain} time, which is also its maximum, before high load
-     * causes an order.
+     * Accumulated time under high load, in milliseconds. It shrinks again while the load is normal. When it reaches the
+     * configured {@code sustain} time, the group may grow.
      */
     private long pressure;
 
@@ -196,9 +192,8 @@ final class Scaler {
         removalTried.keySet().retainAll(own);
         List<Member> present = new ArrayList<>(members);
         for (Machine machine : own) {
-            // Restart the timeout that leads to the machine's removal whenever the machine is seen running. Also
-            // restart it if we could have overlooked the machine, because this process was paused or cannot reach most
-            // load balancers.
+            // Reset the timer that removes missing machines. Do so if the machine is present, or if we cannot tell:
+            // after a pause, or while most load balancers are unreachable.
             if (gap || !seesMost || (machine.state() == State.RUNNING && isPresent(machine, members))) {
                 since.remove(machine);
             }
@@ -233,8 +228,8 @@ final class Scaler {
     }
 
     /**
-     * Moves {@code machine} one step closer to removal if its timeout has expired. For example, a new machine that
-     * never became ready is given up, and one that has had its time to drain is told to stop.
+     * Moves a machine one step closer to removal if it has spent too long in its current state. For example, a draining
+     * machine is stopped when its drain time is over.
      */
     private Optional<Step> advance(Machine machine, boolean present, Ledger ledger, long now) {
         Duration wait = switch (machine.state()) {

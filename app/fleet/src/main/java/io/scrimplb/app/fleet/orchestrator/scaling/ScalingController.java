@@ -36,11 +36,8 @@ final class ScalingController {
     private final Map<String, Scaler> scalers = new LinkedHashMap<>();
     private final Map<String, Long> balancersSeen = new HashMap<>();
     /**
-     * Whether each group needs more or fewer machines. Used only for the status output while scaling is suspended, for
-     * example during a database outage.
-     *
-     * <p>The scalers are bypassed in that time, so that high load during the outage does not count toward ordering a
-     * machine.
+     * Each group's demand for machines while scaling is suspended, for example during a database outage. For display
+     * only. The scalers must not see these values, or they could later order machines for a peak that has passed.
      */
     private final Map<String, Demand> watched = new LinkedHashMap<>();
 
@@ -64,11 +61,11 @@ final class ScalingController {
     }
 
     /**
-     * Makes the next scaling decision, or carries out the previous one once it has been stored. The master orchestrator
-     * calls this at each heartbeat.
+     * Performs the next scaling step. Called by the master orchestrator at each heartbeat. A decision takes effect in a
+     * later tick, after it has been saved in the ledger.
      *
-     * @return a request to create or remove a machine, if one is due. The caller must send it to the provider
-     *     immediately, and report the result to {@link #finished}
+     * @return a request to create or remove a machine, if any. Send it to the provider immediately, and pass the result
+     *     to {@link #finished}
      */
     Optional<Scaler.Call> tick(LoadSnapshot snapshot, long now) {
         Ledger held = store.held().orElse(null);
@@ -104,10 +101,10 @@ final class ScalingController {
     }
 
     /**
-     * Returns whether {@code step} creates a machine that the stored ledger already lists as ordered.
+     * Returns whether {@code step} orders a machine that is already listed in the ledger.
      *
-     * <p>The request must then be sent to the provider, even if another orchestrator has been the master in the
-     * meantime. No one else will send it, because other masters assume that a listed machine has been ordered.
+     * <p>We must send such an order to the provider even if the master has changed in the meantime. No other
+     * orchestrator will, because they treat listed machines as already ordered.
      */
     private boolean isUnsentOrder(Scaler.Step step) {
         return step.call()
@@ -152,8 +149,7 @@ final class ScalingController {
     }
 
     void finished(Scaler.Outcome outcome) {
-        // Ignore the result if the master has changed since the provider was called. The scaler that made the call has
-        // been replaced by a new one, built from the ledger.
+        // Ignore results from an earlier master's term. Each term gets new scalers, which are rebuilt from the ledger.
         if (outcome.call().term() == ledger.version().term()) {
             scalerOf(outcome.call()).ifPresent(scaler -> scaler.finished(outcome));
         }
@@ -164,11 +160,10 @@ final class ScalingController {
     }
 
     /**
-     * Handles an operator's request to stop counting the currently unreachable load balancers when checking for a
-     * majority.
+     * Excludes the currently unreachable load balancers from future majority checks. Called at an operator's request.
      *
-     * <p>If the ledger cannot be written right now, the request is dropped. Applied later, it could affect load
-     * balancers that the operator did not mean.
+     * <p>If the ledger cannot be written now, the request is dropped rather than postponed, because different load
+     * balancers might be unreachable later.
      */
     void forgetAbsent() {
         forget = true;

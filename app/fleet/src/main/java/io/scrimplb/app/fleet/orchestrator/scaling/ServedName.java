@@ -11,13 +11,12 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * A host name and port on which a load balancer terminates HTTPS, and whose certificate the orchestrator therefore
- * checks.
+ * A host and port that a load balancer serves over HTTPS. The orchestrator checks the certificate presented there.
  *
  * @param host the lower-case host name, which may begin with {@code *.}
  */
 record ServedName(String host, int port) {
-    /** Maximum number of names per load balancer, chosen so that they fit in one message even at maximum length. */
+    /** Maximum number of names per load balancer. The limit ensures that the list always fits in one message. */
     static final int MAX_NAMES = 200;
 
     /** Matches one label of a TLS server name. */

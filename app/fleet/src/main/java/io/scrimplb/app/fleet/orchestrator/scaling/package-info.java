@@ -1,17 +1,19 @@
 /**
- * Adds and removes load balancers and backends. The entry point is {@link
- * io.scrimplb.app.fleet.orchestrator.scaling.Orchestrator}, and {@link
- * io.scrimplb.app.fleet.orchestrator.scaling.OrchestratorAgent} is its counterpart on every load balancer.
+ * Scales the number of load balancers and backends. The entry point is {@link
+ * io.scrimplb.app.fleet.orchestrator.scaling.Orchestrator}. Every load balancer runs an {@link
+ * io.scrimplb.app.fleet.orchestrator.scaling.OrchestratorAgent}, which answers the orchestrators' requests.
  *
- * <p>{@code OrchestratorRoles} determines the master and assigns each orchestrator a share of the members. {@code
- * LoadCollector} sends their load to the master, where {@code LoadSnapshot} aggregates it. {@code CertificateMonitor}
- * checks their TLS certificates.
+ * <ul>
+ * <li>{@code OrchestratorRoles} picks the master orchestrator and divides the members among the orchestrators.
+ * <li>{@code LoadCollector} sends load measurements to the master, and {@code LoadSnapshot} aggregates them.
+ * <li>{@code CertificateMonitor} checks the members' TLS certificates.
+ * <li>{@code Scaler} makes the scaling decisions.
+ * <li>{@code ScalingController} records each decision in the {@code Ledger}. A {@code LedgerStore} must persist the
+ * decision before the cloud provider is called.
+ * </ul>
  *
- * <p>{@code Scaler} makes the scaling decisions. {@code ScalingController} records each decision in the {@code Ledger},
- * and allows a provider call only after a {@code LedgerStore} has written it to the primary's disk or to the database.
- *
- * <p>The decision logic performs no I/O and reads no clock. Its times are monotonic milliseconds, which are never
- * compared between processes.
+ * <p>The decision logic performs no I/O and reads no clock. Times are monotonic milliseconds and are never compared
+ * between processes.
  */
 @NullMarked
 package io.scrimplb.app.fleet.orchestrator.scaling;

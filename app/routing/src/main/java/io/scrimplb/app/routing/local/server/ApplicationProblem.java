@@ -11,8 +11,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Holds an application problem that may appear or clear with every request, and logs it at most once a minute. Must be
- * modified from a single thread.
+ * Holds an application's current problem. The problem can change with every request, so logging is limited to once a
+ * minute. Only one thread may modify an instance.
  */
 public final class ApplicationProblem {
 
@@ -24,7 +24,9 @@ public final class ApplicationProblem {
 
     private volatile Optional<Problem> present = Optional.empty();
 
-    /** @param held whether the application is currently stopped deliberately, in which case new problems are ignored */
+    /**
+     * @param held returns true while the application is stopped on purpose. New problems are ignored during that time
+     */
     public ApplicationProblem(String application, BooleanSupplier held) {
         this.held = held;
         this.application = application;

@@ -7,18 +7,15 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * Detects paths that are inaccessible because of systemd's {@code ProtectHome} option, which the Debian package's units
- * set. Such a unit cannot enter {@code /home}, regardless of file permissions.
+ * Detects paths that are hidden by systemd's {@code ProtectHome} option. The option blocks access to {@code /home}
+ * regardless of file permissions. It is enabled in the Debian package.
  */
 public final class HiddenHomes {
     private static final Path HOMES = Path.of("/home");
 
     private HiddenHomes() {}
 
-    /**
-     * Returns a problem if the path is in a home directory that systemd's {@code ProtectHome} option hides from this
-     * process, and empty otherwise.
-     */
+    /** Returns a problem if systemd's {@code ProtectHome} option makes the path inaccessible. */
     public static Optional<Problem> problem(Path path, String error) {
         return contain(path) ? Optional.of(RoutingProblem.PATH_IN_HOME_DIRECTORY.of(path, error)) : Optional.empty();
     }

@@ -5,8 +5,8 @@ import io.scrimplb.app.model.problem.Problem;
 import java.util.Optional;
 
 /**
- * Serves the connections of an application that has no port of its own. All methods except {@link #problem} are called
- * on a single event loop, which they may block.
+ * Serves an application that has no port of its own. Methods may block. All methods except {@link #problem} are called
+ * on the same event loop.
  */
 public interface LocalServer {
 

@@ -23,7 +23,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
-/** Connects to Unix sockets within the allowed directories. The kernel looks up their paths, so a slow disk blocks the caller. */
+/** Connects to Unix sockets within the allowed directories. Connecting accesses the file system and may block. */
 public final class UnixSockets {
 
     /** Allows for the coarse clock that the kernel uses for file timestamps, which lags by up to 10 ms. */
@@ -37,8 +37,8 @@ public final class UnixSockets {
                     + " allowed-dirs";
 
     /**
-     * The sockets of container engines, which must not be exposed to clients by accident. Access to an engine's socket
-     * is equivalent to root access, and this process has that access if it watches containers.
+     * The Docker and Podman sockets. Access to them amounts to root access, so they must never be exposed to clients by
+     * accident.
      */
     private static final List<Path> ENGINES =
             List.of(Path.of("/run/docker.sock"), Path.of("/var/run/docker.sock"), Path.of("/run/podman/podman.sock"));
@@ -58,8 +58,8 @@ public final class UnixSockets {
         if (reachesEngine) {
             refuseLinkToEngine(socket, real, engines);
             if (real.equals(base)) {
-                // No allowed directory encloses the socket, so any part of its path could be replaced with a link to
-                // the container engine's socket. Check the whole path, up to the root.
+                // The socket is not inside an allowed directory, so check its entire path for symlinks. Any link could
+                // lead to the container engine's socket.
                 base = Objects.requireNonNull(real.getRoot());
             }
         }
@@ -93,20 +93,18 @@ public final class UnixSockets {
     }
 
     /**
-     * Verifies that no component of the socket's path was a symbolic link during the connect call.
+     * Verifies that the socket's path contained no symlink while we connected.
      *
-     * <p>An attacker could briefly replace a component with a link and then restore it. That updates the ctime of both
-     * the component and its parent directory, and a ctime cannot be forged. The path is therefore rejected if both have
-     * just changed.
-     *
-     * <p>Parents are checked after their children, which also catches a directory that is swapped during this check.
+     * <p>An attacker could swap in a link and then restore the original file. That would update the ctime of both the
+     * file and its directory, which this method detects. Walking upward from the socket also catches swaps made during
+     * the check.
      */
     private static void requireUnchanged(Path real, Path base, Instant since) throws IOException {
         boolean changedBelow = false;
         for (Path at = real; at != null && at.startsWith(base); at = at.getParent()) {
             Map<String, Object> file = Files.readAttributes(at, "unix:ctime,isSymbolicLink", LinkOption.NOFOLLOW_LINKS);
             Instant time = ((FileTime) Objects.requireNonNull(file.get("ctime"))).toInstant();
-            // Ignore a timestamp in the future, which was written before the clock was set back.
+            // Ignore future timestamps. They only mean that the clock has been set back.
             boolean changed = time.isAfter(since.minus(CLOCK_TOLERANCE))
                     && time.isBefore(Instant.now().plus(CLOCK_TOLERANCE));
             if ((changed && changedBelow) || Objects.equals(file.get("isSymbolicLink"), true)) {
@@ -117,9 +115,8 @@ public final class UnixSockets {
     }
 
     /**
-     * Schedules a retry if {@link #connect} failed because the socket's path changed during the call. Such a change is
-     * treated as a possible symlink attack, but may just be a deployment or restart. Retries continue for about two
-     * seconds.
+     * Schedules a retry if {@link #connect} failed because a file in the socket's path had just changed. Such a change
+     * looks like a symlink attack, but is often just a restart. Retries stop after about two seconds.
      *
      * @param retries the number of retries so far
      * @return false if the failure is final

@@ -94,8 +94,8 @@ final class RolloutCodec {
     private RolloutCodec() {}
 
     /**
-     * Encodes a message as one line without a line terminator. The line usually has a few hundred characters, and about
-     * ten thousand if it records decisions about the maximum number of versions.
+     * Encodes a message as one line without a line terminator. The line usually has a few hundred characters, and at
+     * most about ten thousand.
      */
     static String write(RolloutMessage message) {
         RolloutState state = message.state();

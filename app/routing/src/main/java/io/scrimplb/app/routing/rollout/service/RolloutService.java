@@ -36,14 +36,11 @@ import org.slf4j.LoggerFactory;
  */
 public final class RolloutService implements Feature, TableStorage<RolloutMessage> {
     /**
-     * Defines the replicated table of rollouts.
+     * The replication settings for rollouts.
      *
-     * <p>A peer's entries are fetched even if its rollout state equals ours, because they also report which versions
-     * that peer serves.
-     *
-     * <p>Full tables are compared only rarely, because entries are pushed every {@link #REPEAT_TICKS} ticks anyway.
-     *
-     * <p>The timeout is short, because client requests may be queued while this load balancer waits for its peers.
+     * <p>All entries are fetched, changed or not, because they also report which versions the peer is serving. Full
+     * synchronization can be rare, because peers resend their entries every few seconds. The timeout is short, because
+     * client requests may be waiting.
      */
     private static final TableDefinition<RolloutMessage> DEFINITION = TableDefinition.of(
                     "rollout",
@@ -62,8 +59,8 @@ public final class RolloutService implements Feature, TableStorage<RolloutMessag
     private static final int REPEAT_TICKS = 5;
 
     /**
-     * Caps the elapsed time that one tick can count. A suspended process measures nothing, so a long pause must not
-     * count as time in which a canary performed well.
+     * The maximum elapsed time credited to one tick. Otherwise, time during which the process was suspended would count
+     * towards a canary's observation period.
      */
     private static final Duration LONGEST_TICK = Duration.ofSeconds(3);
 
@@ -128,11 +125,11 @@ public final class RolloutService implements Feature, TableStorage<RolloutMessag
     public void open(FeatureContext context) {
         saved.read().forEach(message -> rollouts.received("", message));
         rollouts.onServingChanged(this::publishSoon);
-        // Run on the cluster thread, so that a view is handled before any announcements from its backends.
+        // Handle membership changes directly on the cluster thread. Each change is then processed before any
+        // announcement from the new members.
         peers.watch(Runnable::run, this::viewChanged);
         table.open(context, NOT_READY);
-        // Do not report ready as soon as the peers' rollout state arrives. Wait until the control thread has applied it
-        // to the routes.
+        // Report ready only after the control thread has applied the peers' rollout state to the routes.
         context.addCatchUpCheck(() -> asking && table.isCaughtUp() ? List.of(NOT_READY) : List.of());
     }
 
@@ -140,8 +137,8 @@ public final class RolloutService implements Feature, TableStorage<RolloutMessag
     public void start() {
         lastTickNanos = worker.nanoTime();
         worker.every(TICK, this::askForTick);
-        // Run an extra tick when a version stops or answers a probe, because the tick sends that news to the peers.
-        // They may be holding client requests until it arrives.
+        // Tell the peers immediately when we learn whether an application version is up or down. They may be delaying
+        // client requests until they know.
         meter.onNews(() -> {
             if (!peers.otherIds().isEmpty()) {
                 worker.execute(this::askForTick);
@@ -158,8 +155,8 @@ public final class RolloutService implements Feature, TableStorage<RolloutMessag
                     .thenRun(() -> asking = false);
         }
         for (Member gone : view.left()) {
-            // Discard the departed peer's reports. Go through the worker's queue, so that this happens after any of its
-            // reports that are still pending there.
+            // Discard the departed peer's reports. Some reports may still be in the worker's queue, so queue this task
+            // behind them.
             worker.execute(() -> {
                 var unused = control.change(registry -> rollouts.left(gone.id()) && registry.rolloutsChanged());
             });

@@ -16,10 +16,7 @@ import java.util.concurrent.CompletableFuture;
  */
 public final class SavedRollouts {
 
-    /**
-     * Once the file has reached this many characters, further applications are omitted. The last application written
-     * may take the file beyond this size.
-     */
+    /** Soft limit on the file size, in characters. No more applications are added once the limit has been reached. */
     private static final int MAX_CHARS = 3 << 20;
 
     private final SavedState file;

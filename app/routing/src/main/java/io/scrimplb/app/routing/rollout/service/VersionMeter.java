@@ -21,7 +21,10 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Aggregates endpoint counters into per-version measurements for each tick. Used only on the control thread. */
+/**
+ * Periodically measures the traffic of each application version by adding up its endpoints' counters. Used only on the
+ * control thread.
+ */
 public final class VersionMeter implements Rollouts.Traffic {
     /**
      * An endpoint's counter values at one tick. The version is recorded too, because the counters are not reset when an
@@ -32,7 +35,7 @@ public final class VersionMeter implements Rollouts.Traffic {
     private final TrafficCounters traffic;
     private final VersionProbes probes;
 
-    /** Applications that have answered a probe. Event loops add to it. */
+    /** The applications that have answered a probe. This set is updated from the event loops. */
     private final Set<String> answered = ConcurrentHashMap.newKeySet();
 
     private volatile Runnable onNews = () -> {};
