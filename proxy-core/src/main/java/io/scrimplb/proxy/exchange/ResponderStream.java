@@ -2,6 +2,7 @@ package io.scrimplb.proxy.exchange;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
+import io.netty.channel.EventLoop;
 import io.netty.util.ReferenceCountUtil;
 import io.scrimplb.proxy.endpoint.EndpointState;
 import io.scrimplb.proxy.filter.RequestInfo;
@@ -16,6 +17,7 @@ import io.scrimplb.proxy.http.ResponseHead;
 import io.scrimplb.proxy.http.TrailerFields;
 import io.scrimplb.proxy.spec.LimitSpec;
 import io.scrimplb.proxy.transport.HostSilence;
+import io.scrimplb.proxy.transport.SocketApi;
 import io.scrimplb.proxy.transport.TightAllocator;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -44,6 +46,7 @@ public final class ResponderStream implements EndpointStream {
     private static final byte[] CONTINUE = "HTTP/1.1 100 Continue\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
 
     private final ExchangeResources resources;
+    private final SocketApi socketApi;
     private final Responder responder;
     private final RequestInfo info;
     private final long infoBytes;
@@ -68,7 +71,8 @@ public final class ResponderStream implements EndpointStream {
     private boolean scheduled;
     private long turnBytes;
 
-    public ResponderStream(ExchangeResources resources, Exchange exchange) {
+    public ResponderStream(ExchangeResources resources, SocketApi socketApi, Exchange exchange) {
+        this.socketApi = socketApi;
         this.resources = resources;
         this.exchange = exchange;
         this.responder = Objects.requireNonNull(exchange.facts().responder);
@@ -270,6 +274,21 @@ public final class ResponderStream implements EndpointStream {
         }
 
         @Override
+        public EventLoop eventLoop() {
+            return resources.loop().executor();
+        }
+
+        @Override
+        public SocketApi socketApi() {
+            return socketApi;
+        }
+
+        @Override
+        public boolean isClosed() {
+            return exchange == null;
+        }
+
+        @Override
         public void read(Consumer<ByteBuffer> next) {
             checkTurn();
             reader = next;
@@ -304,15 +323,18 @@ public final class ResponderStream implements EndpointStream {
 
         @Override
         public void write(ByteBuffer data) {
-            if (!takesBody()) {
-                return;
-            }
-            turnBytes += data.remaining();
-            ByteBuf copy =
-                    TightAllocator.INSTANCE.directBuffer(data.remaining()).writeBytes(data.duplicate());
+            write(TightAllocator.INSTANCE.directBuffer(data.remaining()).writeBytes(data.duplicate()));
+        }
+
+        @Override
+        public void write(ByteBuf data) {
             try {
-                ByteBuf part = response.take(copy, TightAllocator.INSTANCE);
-                if (copy.isReadable()) {
+                if (!takesBody()) {
+                    return;
+                }
+                turnBytes += data.readableBytes();
+                ByteBuf part = response.take(data, TightAllocator.INSTANCE);
+                if (data.isReadable()) {
                     ReferenceCountUtil.release(part);
                     throw new IllegalStateException("the body is longer than its declared length");
                 }
@@ -321,7 +343,7 @@ public final class ResponderStream implements EndpointStream {
                 // Cannot happen: only a chunked body can be malformed, and responders do not write chunked encoding.
                 throw new IllegalStateException(e);
             } finally {
-                copy.release();
+                data.release();
             }
         }
 
@@ -363,7 +385,13 @@ public final class ResponderStream implements EndpointStream {
         @Override
         public void onClose(Runnable task) {
             checkTurn();
-            cleanup = task;
+            Runnable earlier = cleanup;
+            cleanup = earlier == null
+                    ? task
+                    : () -> {
+                        resources.guarded(earlier);
+                        task.run();
+                    };
         }
 
         @Override

@@ -1,8 +1,11 @@
 package io.scrimplb.proxy.filter;
 
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.EventLoop;
 import io.scrimplb.proxy.http.HttpHeader;
 import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.spec.FilterSpec;
+import io.scrimplb.proxy.transport.SocketApi;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.Executor;
@@ -34,6 +37,18 @@ public interface Responder extends FilterSpec {
     interface Call extends Executor {
         /** Returns the request, including the {@code X-Forwarded-*} headers and any changes made by filters. */
         RequestInfo request();
+
+        /**
+         * Returns the request's event loop, on which the responder may set timers and open channels. Their handlers
+         * must use {@link #execute} to access this call.
+         */
+        EventLoop eventLoop();
+
+        /** Returns the socket API that channels on the {@link #eventLoop} must use. */
+        SocketApi socketApi();
+
+        /** Returns whether the response has been completed or aborted. */
+        boolean isClosed();
 
         /**
          * Requests the next part of the request body. The upload is throttled while no read is pending. The first call
@@ -69,6 +84,9 @@ public interface Responder extends FilterSpec {
          */
         void write(ByteBuffer data);
 
+        /** Like {@link #write(ByteBuffer)}, but takes ownership of the buffer instead of copying it. */
+        void write(ByteBuf data);
+
         /**
          * Ends the body and closes the call.
          *
@@ -92,7 +110,7 @@ public interface Responder extends FilterSpec {
         void holdMemory(long bytes);
 
         /**
-         * Sets a callback that runs once when the call closes, whether by completion, failure, timeout or client
+         * Adds a callback that runs once when the call closes, whether by completion, failure, timeout or client
          * disconnect.
          */
         void onClose(Runnable cleanup);

@@ -22,7 +22,7 @@ record LoopResources(EventLoops loops, Loop loop, ProxyContext context, H1Resour
         exchanges.setConnector(EndpointProtocol.HTTP, h1);
         exchanges.setConnector(EndpointProtocol.HTTPS, new TlsEndpointConnections(loops, h1, h2));
         exchanges.setConnector(EndpointProtocol.H2C, new H2cEndpointConnections(loops, h2));
-        exchanges.setResponders(exchange -> new ResponderStream(exchanges.resources(), exchange));
+        exchanges.setResponders(exchange -> new ResponderStream(exchanges.resources(), loops.api(), exchange));
         return new LoopResources(loops, loop, context, h1, h2);
     }
 }

@@ -74,7 +74,8 @@ public enum SocketApi {
         };
     }
 
-    SocketChannel client() {
+    /** Creates an unconnected TCP channel. */
+    public SocketChannel client() {
         return switch (this) {
             case EPOLL -> new EpollSocketChannel();
             case NIO -> new NioSocketChannel();

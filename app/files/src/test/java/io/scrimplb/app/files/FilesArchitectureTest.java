@@ -6,6 +6,6 @@ import org.junit.jupiter.api.Test;
 final class FilesArchitectureTest {
     @Test
     void packagesDependOnlyOnThoseBeforeThem() {
-        new PackageTable("io.scrimplb.app.files", "server", "").check();
+        new PackageTable("io.scrimplb.app.files", "disk", "server", "").check();
     }
 }

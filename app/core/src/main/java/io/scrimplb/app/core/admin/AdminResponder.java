@@ -223,7 +223,6 @@ public final class AdminResponder implements Responder, AutoCloseable {
             Worker.Scheduled end = worker.after(AdminConnection.STREAM, () -> onLoop(Call::end));
             worker.execute(() -> streams.enter(source, this).ifPresent(oldest -> oldest.onLoop(Call::end)));
             call.onClose(() -> {
-                open = null;
                 end.cancel();
                 worker.execute(() -> streams.leave(source, this));
             });

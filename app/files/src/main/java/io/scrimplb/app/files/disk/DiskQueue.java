@@ -1,0 +1,284 @@
+package io.scrimplb.app.files.disk;
+
+import io.scrimplb.proxy.filter.Responder;
+import io.scrimplb.proxy.http.LocalReply;
+import io.scrimplb.proxy.telemetry.ErrorCause;
+import io.scrimplb.proxy.transport.ClientAddresses;
+import io.scrimplb.seed.io.FailureLog;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.concurrent.Callable;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs blocking file system calls on behalf of event loops. Queues share no threads, so a disk that hangs affects only
+ * the queues that use it. Threads start on demand and end when idle, so a queue does not need to be closed.
+ *
+ * <p>Clients take turns, and tasks may run concurrently. To order two tasks, submit the second from the callback of the
+ * first. Thread-safe; the lock is never held while a task runs.
+ */
+public final class DiskQueue implements Executor {
+    /** How long a request waits for one task. This is enough for a sleeping hard disk to spin up. */
+    public static final Duration TIMEOUT = Duration.ofSeconds(10);
+
+    /** A second thread keeps one slow task from delaying the others. Each site on a hung disk ties up this many. */
+    static final int MAX_THREADS = 2;
+
+    /** Maximum number of waiting tasks. The memory of their requests counts in the proxy's budget. */
+    static final int MAX_WAITING = 4096;
+
+    static final int MAX_WAITING_PER_CLIENT = MAX_WAITING / 4;
+
+    private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+    /** The client key for tasks that belong to no request. */
+    private static final long NO_CLIENT = -1;
+
+    private static final LocalReply BUSY =
+            new LocalReply(503, ErrorCause.OVERLOADED, "too many requests are waiting for the disk", 5);
+    private static final LocalReply STALLED =
+            new LocalReply(503, ErrorCause.UPSTREAM_TIMEOUT, "the disk of this site is not responding", 5);
+
+    /** Reports that a task was not run, because the queue is full or the disk is not responding. */
+    public static final class UnavailableException extends IOException {
+        private static final long serialVersionUID = 1;
+
+        private final transient LocalReply reply;
+
+        private UnavailableException(LocalReply reply) {
+            super(reply.message());
+            this.reply = reply;
+        }
+
+        /** Returns the response for the client. */
+        public LocalReply reply() {
+            return reply;
+        }
+    }
+
+    /** A task that has been submitted. */
+    public interface Ticket {
+        /** Makes the task fail without running, unless it has already started. */
+        void cancel();
+    }
+
+    private final String name;
+    private final long timeoutNanos;
+    private final FailureLog bugs = new FailureLog("files");
+
+    /** The waiting tasks of each client. The client whose turn is next comes first. */
+    private final Map<Long, Queue<Runnable>> waiting = new LinkedHashMap<>();
+
+    /** The time at which each busy thread started its task. */
+    private final Map<Thread, Long> busySinceNanos = new HashMap<>();
+
+    private int waitingCount;
+    private int threads;
+
+    /** @param name identifies the queue in the names of its threads */
+    public DiskQueue(String name) {
+        this(name, TIMEOUT);
+    }
+
+    public DiskQueue(String name, Duration timeout) {
+        this.name = name;
+        this.timeoutNanos = timeout.toNanos();
+    }
+
+    /**
+     * Runs {@code work} on a disk thread. Must be called on the call's event loop.
+     *
+     * <p>Exactly one of the callbacks runs, through {@code call.execute} and never while {@code work} is running. It
+     * also runs if the call has closed, so that it can free resources. If the work is not finished within the timeout,
+     * the queue itself answers the call with 503.
+     *
+     * @param failed receives an {@link UnavailableException} if the work was never started
+     */
+    public <T> Ticket submit(Responder.Call call, Callable<T> work, Consumer<T> done, Consumer<IOException> failed) {
+        return new Task<>(call, work, done, failed).enqueue(true);
+    }
+
+    /**
+     * Like {@link #submit}, but also accepts the work if the queue is full, so that new requests cannot abort a
+     * transfer in progress. The caller must limit the number of such transfers.
+     */
+    public <T> Ticket resume(Responder.Call call, Callable<T> work, Consumer<T> done, Consumer<IOException> failed) {
+        return new Task<>(call, work, done, failed).enqueue(false);
+    }
+
+    /** Runs a task that is never refused, such as closing a file. The caller must limit the number of such tasks. */
+    @Override
+    public void execute(Runnable cleanup) {
+        add(NO_CLIENT, cleanup);
+    }
+
+    /** Returns whether a task has been running for longer than the timeout. */
+    public boolean isStalled() {
+        return stalledThreads() > 0;
+    }
+
+    private synchronized int stalledThreads() {
+        int stalled = 0;
+        for (long since : busySinceNanos.values()) {
+            if (System.nanoTime() - since >= timeoutNanos) {
+                stalled++;
+            }
+        }
+        return stalled;
+    }
+
+    /** Queues a task and returns null, or returns the reason for refusing it. */
+    private synchronized @Nullable LocalReply offer(long client, Runnable task, boolean limited) {
+        if (stalledThreads() == MAX_THREADS) {
+            return STALLED;
+        }
+        Queue<Runnable> own = waiting.get(client);
+        if (limited && (waitingCount >= MAX_WAITING || (own != null && own.size() >= MAX_WAITING_PER_CLIENT))) {
+            return BUSY;
+        }
+        add(client, task);
+        return null;
+    }
+
+    private synchronized void add(long client, Runnable task) {
+        waiting.computeIfAbsent(client, key -> new ArrayDeque<>(2)).add(task);
+        waitingCount++;
+        notify();
+        if (threads < MAX_THREADS && waitingCount > threads - busySinceNanos.size()) {
+            Thread thread = new Thread(this::runTasks, "disk-" + name);
+            thread.setDaemon(true);
+            try {
+                thread.start();
+                threads++;
+            } catch (OutOfMemoryError noMoreThreads) {
+                // The task stays in the queue until another thread takes it or it times out.
+                bugs.add(new IllegalStateException("cannot start a thread for the disk", noMoreThreads));
+            }
+        }
+    }
+
+    private synchronized boolean remove(long client, Runnable task) {
+        Queue<Runnable> own = waiting.get(client);
+        if (own == null || !own.remove(task)) {
+            return false;
+        }
+        waitingCount--;
+        if (own.isEmpty()) {
+            waiting.remove(client);
+        }
+        return true;
+    }
+
+    private void runTasks() {
+        for (Runnable task = take(); task != null; task = take()) {
+            try {
+                task.run();
+            } catch (RuntimeException e) {
+                bugs.add(e);
+            }
+        }
+    }
+
+    /** Waits for the next task. Returns null if the current thread should end. */
+    private synchronized @Nullable Runnable take() {
+        busySinceNanos.remove(Thread.currentThread());
+        long deadline = System.nanoTime() + IDLE_NANOS;
+        try {
+            while (waitingCount == 0 && deadline - System.nanoTime() > 0) {
+                TimeUnit.NANOSECONDS.timedWait(this, deadline - System.nanoTime());
+            }
+        } catch (InterruptedException ignored) {
+            // End the thread if it is idle. Restoring the flag would close the next file that the thread reads.
+        }
+        if (waitingCount == 0) {
+            threads--;
+            return null;
+        }
+        Long client = waiting.keySet().iterator().next();
+        Queue<Runnable> own = Objects.requireNonNull(waiting.remove(client));
+        Runnable task = own.remove();
+        waitingCount--;
+        if (!own.isEmpty()) {
+            waiting.put(client, own);
+        }
+        busySinceNanos.put(Thread.currentThread(), System.nanoTime());
+        return task;
+    }
+
+    private final class Task<T> implements Runnable, Ticket {
+        private final Responder.Call call;
+        private final long client;
+        private final Callable<T> work;
+        private final Consumer<T> done;
+        private final Consumer<IOException> failed;
+        private final Future<?> timer;
+
+        Task(Responder.Call call, Callable<T> work, Consumer<T> done, Consumer<IOException> failed) {
+            this.call = call;
+            this.client = ClientAddresses.clientKey(call.request().client());
+            this.work = work;
+            this.done = done;
+            this.failed = failed;
+            this.timer = call.eventLoop().schedule(this::timeOut, timeoutNanos, TimeUnit.NANOSECONDS);
+        }
+
+        Ticket enqueue(boolean limited) {
+            LocalReply refusal = offer(client, this, limited);
+            if (refusal != null) {
+                fail(new UnavailableException(refusal));
+            }
+            return this;
+        }
+
+        private void timeOut() {
+            call.execute(() -> call.reply(STALLED));
+            cancel();
+        }
+
+        @Override
+        public void cancel() {
+            if (remove(client, this)) {
+                fail(new UnavailableException(STALLED));
+            }
+        }
+
+        @Override
+        public void run() {
+            try {
+                T result = work.call();
+                finish(() -> done.accept(result));
+            } catch (IOException e) {
+                fail(e);
+            } catch (Exception | OutOfMemoryError | StackOverflowError e) {
+                bugs.add(e);
+                fail(new IOException(e));
+            }
+        }
+
+        private void fail(IOException cause) {
+            finish(() -> failed.accept(cause));
+        }
+
+        private void finish(Runnable callback) {
+            try {
+                call.execute(() -> {
+                    timer.cancel(false);
+                    callback.run();
+                });
+            } catch (RejectedExecutionException ignored) {
+                // The proxy has closed. The garbage collector closes any file that the task has opened.
+            }
+        }
+    }
+}

@@ -1,0 +1,27 @@
+package io.scrimplb.app.routing.local;
+
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.proxy.filter.Responder;
+import java.util.Optional;
+
+/** Answers the requests of an application that consists of a directory. Thread-safe. */
+public interface DirectoryServer extends Responder, AutoCloseable {
+    /**
+     * Checks the directories and sockets that the application needs, and returns any problem found. This method blocks
+     * for as long as the disk hangs, so applications must not share the thread that calls it.
+     */
+    Optional<Problem> checkPaths();
+
+    /**
+     * Returns whether the disk or php-fpm is not responding. This can happen even if {@link #checkPaths} has found
+     * nothing wrong. Does not block.
+     */
+    boolean isFailing();
+
+    /** Returns why recent requests have failed. Does not block. */
+    Optional<Problem> problem();
+
+    /** Frees cached data. Requests in progress are completed. Does not block. */
+    @Override
+    void close();
+}
