@@ -9,6 +9,7 @@ import io.scrimplb.app.core.config.ApplicationDirectories;
 import io.scrimplb.app.core.config.ApplicationDirectory;
 import io.scrimplb.app.core.config.ApplicationFile;
 import io.scrimplb.app.core.config.ApplicationFlag;
+import io.scrimplb.app.core.config.BackendConfig;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.core.process.state.SavedStates;
 import io.scrimplb.app.model.application.ApplicationVersion;
@@ -57,21 +58,29 @@ final class ApplicationFiles implements ApplicationSource {
     private volatile List<Problem> startProblems = List.of();
 
     /**
+     * <<<<<<< HEAD
      * @param common supplies the applications in {@code application-config-dir}; must be started first
      * @param configured supplies the applications in the configuration file
      * @param allowedUnits the systemd services that application files may refer to
+     * =======
+     * @param common the source for {@code application-config-dir}; it must be started before this one
+     * @param configured the source for the configuration file
+     * @param backend says which directories and systemd services the files may use
+     * >>>>>>> 22d7325fc (Add the keys spa, no-scripts-in, follow-links and internal)
      */
     ApplicationFiles(
             Optional<DirectoryApplications> common,
             ApplicationSource configured,
             Optional<SavedStates> state,
-            List<String> allowedUnits) {
+            BackendConfig backend) {
         this.common = common;
         this.configured = configured;
         this.state = state;
         this.own = state.map(files -> new DirectoryApplications(
                 new ApplicationDirectory(
-                        files.path(ApplicationDirectories.PRIVATE_NAME), AllowedDirs.ANY, allowedUnits),
+                        files.path(ApplicationDirectories.PRIVATE_NAME),
+                        AllowedDirs.unrestricted(backend.allowedDirs()),
+                        backend.allowedUnits()),
                 state,
                 worker));
     }

@@ -82,8 +82,7 @@ public final class HostedApplications {
                 .map(path -> new DirectoryApplications(path, files, Worker.named("removed-files")));
         directory.ifPresent(sources::add);
         sources.add(configured);
-        var applicationFiles = new ApplicationFiles(
-                directory, configured, files, config.backend().allowedUnits());
+        var applicationFiles = new ApplicationFiles(directory, configured, files, config.backend());
         sources.add(applicationFiles);
 
         // Containers come last, so that the other sources win conflicts over names and routes.

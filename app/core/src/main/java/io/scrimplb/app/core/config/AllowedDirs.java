@@ -12,14 +12,21 @@ import java.util.stream.Stream;
  * a path is checked both when the configuration is read and whenever the path is used.
  *
  * @param only the allowed absolute paths, or empty for no restriction
+ * @param configured the value of {@code allowed-dirs}, to which {@code follow-links: true} refers. It limits links even
+ *     where paths are unrestricted, because a link is not necessarily created by the operator
  */
-public record AllowedDirs(Optional<List<Path>> only) {
+public record AllowedDirs(Optional<List<Path>> only, List<Path> configured) {
 
     /** No restriction. Used for paths that the operator writes in the main configuration file. */
-    public static final AllowedDirs ANY = new AllowedDirs(Optional.empty());
+    public static final AllowedDirs ANY = unrestricted(List.of());
+
+    /** Like {@link #ANY}, for a process whose {@code allowed-dirs} are {@code configured}. */
+    public static AllowedDirs unrestricted(List<Path> configured) {
+        return new AllowedDirs(Optional.empty(), List.copyOf(configured));
+    }
 
     public static AllowedDirs of(List<Path> directories) {
-        return new AllowedDirs(Optional.of(List.copyOf(directories)));
+        return new AllowedDirs(Optional.of(List.copyOf(directories)), List.copyOf(directories));
     }
 
     /**
@@ -32,7 +39,10 @@ public record AllowedDirs(Optional<List<Path>> only) {
     AllowedDirs with(Path named) {
         return only.filter(
                         all -> all.stream().noneMatch(one -> named.startsWith(one) || named.startsWith(resolved(one))))
-                .map(all -> of(Stream.concat(all.stream(), Stream.of(named)).toList()))
+                .map(all -> new AllowedDirs(
+                        Optional.of(
+                                Stream.concat(all.stream(), Stream.of(named)).toList()),
+                        configured))
                 .orElse(this);
     }
 

@@ -76,7 +76,13 @@ public final class ApplicationTarget {
             // php-fpm socket, whose path comes from the less trusted application file.
             AllowedDirs allowed = before.allowed().with(Path.of(target));
             return application.at(new LocalTarget.Directory(
-                    Path.of(target), before.index(), before.fallback(), before.listing(), before.php(), allowed));
+                    Path.of(target),
+                    before.index(),
+                    before.fallback(),
+                    before.listing(),
+                    before.php(),
+                    allowed,
+                    before.rules()));
         }
         int colon = target.lastIndexOf(':');
         int port = Integer.parseInt(target.substring(colon + 1));

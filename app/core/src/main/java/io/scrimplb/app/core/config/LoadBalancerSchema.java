@@ -230,14 +230,14 @@ final class LoadBalancerSchema {
                         .toList(),
                 identityProxies,
                 values.need(STATIC_BACKENDS).stream()
-                        .map(LoadBalancerSchema::staticBackend)
+                        .map(backend -> staticBackend(backend, ScrimpSchema.operatorDirs(root)))
                         .toList(),
                 values.need(LIMITS).to(LoadBalancerConfig.Limits.class),
                 values.need(TIMEOUTS).to(LoadBalancerConfig.Timeouts.class),
                 sections);
     }
 
-    static ApplicationDefinition staticBackend(Values values) {
-        return ApplicationSchema.toDefinition(values, AllowedDirs.ANY).withAddresses(values.need(ADDRESSES));
+    static ApplicationDefinition staticBackend(Values values, AllowedDirs allowed) {
+        return ApplicationSchema.toDefinition(values, allowed).withAddresses(values.need(ADDRESSES));
     }
 }

@@ -35,7 +35,7 @@ public sealed interface LocalTarget {
     /**
      * A directory whose files are served.
      *
-     * @param dir an absolute path, which may be a symbolic link
+     * @param dir an absolute path, which may be a symbolic link, or a single file that answers every request
      * @param index the index file names, in the order in which they are tried
      * @param fallback the file served for nonexistent paths, with a leading slash
      * @param php the address of php-fpm: a Unix socket or an unresolved host
@@ -46,11 +46,23 @@ public sealed interface LocalTarget {
             Optional<String> fallback,
             boolean listing,
             Optional<SocketAddress> php,
-            AllowedDirs allowed)
+            AllowedDirs allowed,
+            SiteRules rules)
             implements LocalTarget {
 
         public Directory {
             index = List.copyOf(index);
+        }
+
+        /** Creates a directory without further rules. */
+        public Directory(
+                Path dir,
+                List<String> index,
+                Optional<String> fallback,
+                boolean listing,
+                Optional<SocketAddress> php,
+                AllowedDirs allowed) {
+            this(dir, index, fallback, listing, php, allowed, SiteRules.NONE);
         }
 
         @Override

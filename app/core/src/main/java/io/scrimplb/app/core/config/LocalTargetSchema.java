@@ -64,7 +64,7 @@ final class LocalTargetSchema {
     });
 
     static final Key<Path> DIR = Key.of(
-                    "dir", DIRECTORY, "Directory to serve. Symbolic links that point outside it are not followed.")
+                    "dir", DIRECTORY, "Directory to serve, or a single file that answers every request.")
             .mandatory();
     static final Key<List<String>> INDEX = Key.of(
                     "index",
@@ -85,10 +85,31 @@ final class LocalTargetSchema {
             SOCKET_OR_HOST,
             "Address of php-fpm, which runs the files that end in .php. Default: requests for such files"
                     + " get 404.");
+    static final Key<Boolean> SPA = Key.of(
+                    "spa",
+                    ScalarTypes.BOOLEAN,
+                    "Serves a single-page application, by making /index.html the default of 'fallback'. A fallback that is an"
+                            + " HTML page is sent with Cache-Control: no-cache, and does not replace missing scripts, styles or images.")
+            .defaultsTo("false");
+    static final Key<List<String>> NO_SCRIPTS_IN = Key.of(
+            "no-scripts-in",
+            new ListType<>("directories", new ScalarType<>("directory", LocalTargetSchema::subdirectory)),
+            "Directories below which scripts get 403 instead of running. A name such as uploads matches at"
+                    + " any depth, and a path such as /wp-content/uploads starts at 'dir'.");
+    static final Key<List<String>> FOLLOW_LINKS = Key.of(
+            "follow-links",
+            new ListType<>("directories, or true", new ScalarType<>("directory", LocalTargetSchema::linkTarget)),
+            "Directories outside 'dir' into which symbolic links may lead, or true for all of"
+                    + " backend-config.allowed-dirs. Default: such links are not followed.");
+    static final Key<List<SiteRules.Internal>> INTERNAL = Key.of(
+            "internal",
+            new ListType<>("directories", new ScalarType<>("directory", LocalTargetSchema::internal)),
+            "Directories whose files are sent only when a script names them in X-Accel-Redirect. Each is a"
+                    + " path within 'dir', such as /private, or PATH=DIRECTORY for files that are stored elsewhere.");
 
     static final Key<Values> FILES = Key.of(
             "files",
-            ObjectType.withShorthand(DIR, INDEX, FALLBACK, LISTING, PHP),
+            ObjectType.withShorthand(DIR, INDEX, FALLBACK, LISTING, PHP, SPA, NO_SCRIPTS_IN, FOLLOW_LINKS, INTERNAL),
             "Serves a directory on this machine instead of forwarding to a port. See [Files, PHP and Unix"
                     + " sockets](../how-to/static-files.md).");
     static final Key<List<SocketAddress>> ADDRESS = Key.of(
@@ -114,6 +135,37 @@ final class LocalTargetSchema {
             throw new BadValueException("must be a path that begins with /, not " + QuotedText.quote(text));
         }
         return path.normalize();
+    }
+
+    /** Parses the name or path of a directory within {@code dir}, and removes its trailing slash. */
+    private static String subdirectory(String text) throws BadValueException {
+        String path = ScalarTypes.TEXT.parse(text).endsWith("/") ? text.substring(0, text.length() - 1) : text;
+        if (text.contains("//") || ("/" + path + "/").matches(".*(/\\.\\.?/|[*?|^$\\\\]).*")) {
+            throw new BadValueException("must be a directory within 'dir', such as uploads or /files/private, without"
+                    + " wildcards, '.' or '..', not " + QuotedText.quote(text));
+        }
+        return path;
+    }
+
+    private static String linkTarget(String text) throws BadValueException {
+        if (text.startsWith("/")) {
+            absolute(text);
+        } else if (!text.equals("true") && !text.equals("false")) {
+            throw new BadValueException(
+                    "must be true, false or a directory that begins with /, not " + QuotedText.quote(text));
+        }
+        return text;
+    }
+
+    private static SiteRules.Internal internal(String text) throws BadValueException {
+        String[] parts = text.split("=", 2);
+        String path = subdirectory(parts[0]);
+        if (path.isEmpty()) {
+            throw new BadValueException("would close the whole site; name a directory within 'dir', such as /private");
+        }
+        return new SiteRules.Internal(
+                path.startsWith("/") ? path : "/" + path,
+                parts.length == 1 ? Optional.empty() : Optional.of(absolute(parts[1])));
     }
 
     static Path socket(String text) throws BadValueException {
@@ -187,6 +239,12 @@ final class LocalTargetSchema {
         }
         application.find(FILES).ifPresent(files -> {
             files.find(DIR).ifPresent(path -> checkPath(files, DIR, path, allowed, problems));
+            for (Path target : linkTargets(files, allowed)) {
+                checkPath(files, FOLLOW_LINKS, target, allowed, problems);
+            }
+            for (SiteRules.Internal internal : files.find(INTERNAL).orElse(List.of())) {
+                internal.location().ifPresent(path -> checkPath(files, INTERNAL, path, allowed, problems));
+            }
             SocketAddress php = files.find(PHP).orElse(null);
             if (php instanceof UnixDomainSocketAddress socket) {
                 checkPath(files, PHP, socket.getPath(), allowed, problems);
@@ -217,11 +275,47 @@ final class LocalTargetSchema {
                 .<LocalTarget>map(files -> new LocalTarget.Directory(
                         files.need(DIR),
                         files.need(INDEX),
-                        files.find(FALLBACK),
+                        files.need(SPA) && !files.has(FALLBACK) ? Optional.of("/index.html") : files.find(FALLBACK),
                         files.need(LISTING),
                         files.find(PHP),
-                        allowed))
+                        allowed,
+                        toRules(files, allowed)))
                 .or(() -> application.find(SOCKET).map(path -> new LocalTarget.UnixSocket(path, allowed)));
+    }
+
+    /**
+     * Converts the rules of a site. If a subdirectory is written with its full path on disk, the rule also covers the
+     * corresponding path within {@code dir}, because it would otherwise silently protect nothing.
+     */
+    private static SiteRules toRules(Values files, AllowedDirs allowed) {
+        String dir = files.need(DIR).toString();
+        List<String> noScriptsIn = new ArrayList<>();
+        for (String path : files.find(NO_SCRIPTS_IN).orElse(List.of())) {
+            noScriptsIn.add(path);
+            if (path.startsWith(dir + "/")) {
+                noScriptsIn.add(path.substring(dir.length()));
+            }
+        }
+        List<SiteRules.Internal> internal = new ArrayList<>();
+        for (SiteRules.Internal entry : files.find(INTERNAL).orElse(List.of())) {
+            internal.add(entry);
+            if (entry.location().isEmpty() && entry.path().startsWith(dir + "/")) {
+                internal.add(new SiteRules.Internal(entry.path().substring(dir.length()), Optional.empty()));
+            }
+        }
+        return new SiteRules(noScriptsIn, linkTargets(files, allowed), internal);
+    }
+
+    private static List<Path> linkTargets(Values files, AllowedDirs allowed) {
+        List<Path> targets = new ArrayList<>();
+        for (String target : files.find(FOLLOW_LINKS).orElse(List.of())) {
+            if (target.equals("true")) {
+                targets.addAll(allowed.configured());
+            } else if (!target.equals("false")) {
+                targets.add(Path.of(target).normalize());
+            }
+        }
+        return targets;
     }
 
     /** Returns one definition per address, or the unchanged application if it has no addresses. */

@@ -142,7 +142,8 @@ public final class ScrimpSchema {
                     "allowed-dirs",
                     new ListType<>("directories", LocalTargetSchema.DIRECTORY),
                     "Directories under which applications in application-config-dir may serve files or use"
-                            + " Unix sockets. Default: none, except that the Debian package and the installed"
+                            + " Unix sockets, and into which 'follow-links: true' lets links lead."
+                            + " Default: none, except that the Debian package and the installed"
                             + " archive allow /srv, /var/www and /run/php."));
     static final Key<List<Values>> APPLICATIONS = Key.of(
             "applications",
@@ -265,9 +266,14 @@ public final class ScrimpSchema {
                         backend.need(SleepSchema.ALLOWED_UNITS),
                         backend.need(BACKEND_TIMEOUTS).need(BACKEND_DRAIN),
                         backend.need(APPLICATIONS).stream()
-                                .flatMap(values -> ApplicationSchema.toConfigs(values, AllowedDirs.ANY).stream())
+                                .flatMap(values -> ApplicationSchema.toConfigs(values, operatorDirs(root)).stream())
                                 .toList(),
                         backend.find(TUNNEL),
                         schema.toRecords(Role.BACKEND, root)));
+    }
+
+    /** Returns the restrictions on the applications that the configuration file itself defines. */
+    static AllowedDirs operatorDirs(Values root) {
+        return AllowedDirs.unrestricted(root.need(BACKEND_CONFIG).need(ALLOWED_DIRS));
     }
 }

@@ -183,7 +183,7 @@ public final class SharedConfigReader {
             default -> {
                 checks.checkStaticBackends(List.of(values));
                 if (found.isEmpty()) {
-                    ApplicationDefinition backend = LoadBalancerSchema.staticBackend(values);
+                    ApplicationDefinition backend = LoadBalancerSchema.staticBackend(values, AllowedDirs.ANY);
                     staticBackends.add(-ApplicationDefinition.find(staticBackends, backend.name()) - 1, backend);
                 }
             }
