@@ -58,15 +58,9 @@ final class ApplicationFiles implements ApplicationSource {
     private volatile List<Problem> startProblems = List.of();
 
     /**
-     * <<<<<<< HEAD
      * @param common supplies the applications in {@code application-config-dir}; must be started first
      * @param configured supplies the applications in the configuration file
-     * @param allowedUnits the systemd services that application files may refer to
-     * =======
-     * @param common the source for {@code application-config-dir}; it must be started before this one
-     * @param configured the source for the configuration file
-     * @param backend says which directories and systemd services the files may use
-     * >>>>>>> 22d7325fc (Add the keys spa, no-scripts-in, follow-links and internal)
+     * @param backend lists the directories and systemd services that application files may refer to
      */
     ApplicationFiles(
             Optional<DirectoryApplications> common,

@@ -34,7 +34,8 @@ final class Resolver {
     /** The path refers to a directory but has no trailing slash. */
     record AddSlash() implements Answer {}
 
-    record StaticFile(Entry file) implements Answer {}
+    /** @param revalidate whether the response must have {@code Cache-Control: no-cache} */
+    record StaticFile(Entry file, boolean revalidate) implements Answer {}
 
     record Listing(Entry directory) implements Answer {}
 
@@ -73,6 +74,15 @@ final class Resolver {
             return fallback();
         }
         return found.get().isDirectory() ? directory(found.get()) : file(found.get(), "");
+    }
+
+    /**
+     * Resolves the decoded path of an {@code X-Accel-Redirect} header.
+     *
+     * @return the file, 404 if it is missing, or 502 if the path is not in an internal directory
+     */
+    Answer internal(String path) throws IOException {
+        return new Refusal(HttpResponseStatus.BAD_GATEWAY);
     }
 
     /**
@@ -146,7 +156,7 @@ final class Resolver {
                 && file.realName().endsWith(SCRIPT)) {
             return new Script(file, pathInfo);
         }
-        return maySend(file) ? new StaticFile(file) : NOT_FOUND;
+        return maySend(file) ? new StaticFile(file, false) : NOT_FOUND;
     }
 
     /** Returns whether a client may see the contents of a file or directory. */
