@@ -68,9 +68,10 @@ public record ApplicationOptions(
      * @param id an opaque ID, which is equal for applications with the same content
      * @param substitutes the index files and the fallback file, with at most {@link #MAX_SUBSTITUTES} elements
      * @param rewrites how child load balancers rewrite paths, or null if they do not
+     * @param scripts whether the content is a directory in which scripts are run
      */
     public record Content(
-            String id, List<String> substitutes, @Nullable Rewrites rewrites) {
+            String id, List<String> substitutes, @Nullable Rewrites rewrites, boolean scripts) {
         public static final int MAX_SUBSTITUTES = 32;
 
         public Content {

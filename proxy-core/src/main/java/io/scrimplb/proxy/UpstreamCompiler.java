@@ -164,7 +164,17 @@ final class UpstreamCompiler {
                 Map.copyOf(checks),
                 levelsBelow,
                 substitutes(specs),
+                runsScripts(specs),
                 List.copyOf(problems));
+    }
+
+    private static boolean runsScripts(List<EndpointSpec> endpoints) {
+        for (EndpointSpec endpoint : endpoints) {
+            if (endpoint.content().isPresent() && endpoint.content().get().scripts()) {
+                return true;
+            }
+        }
+        return false;
     }
 
     private static List<String> substitutes(List<EndpointSpec> endpoints) {

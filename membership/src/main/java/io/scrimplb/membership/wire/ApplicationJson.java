@@ -156,6 +156,7 @@ final class ApplicationJson {
             @Nullable String content,
             @JsonInclude(NON_DEFAULT) List<String> substitutes,
             @Nullable Rewrites rewrites,
+            @JsonInclude(NON_DEFAULT) boolean scripts,
             @JsonInclude(NON_DEFAULT) String definedIn) {
         Options {
             definedIn = ApplicationRules.printable(definedIn, WireLimits.DEFINED_IN_CHARS);
@@ -175,6 +176,7 @@ final class ApplicationJson {
                     content == null ? null : content.id(),
                     content == null ? List.of() : content.substitutes(),
                     content == null ? null : content.rewrites(),
+                    content != null && content.scripts(),
                     options.definedIn());
         }
 
@@ -185,7 +187,7 @@ final class ApplicationJson {
                     hsts,
                     join("settings", settings, WireLimits.SETTINGS_PIECES),
                     compatibleWith,
-                    content == null ? null : new Content(content, substitutes, rewrites),
+                    content == null ? null : new Content(content, substitutes, rewrites, scripts),
                     definedIn);
         }
     }

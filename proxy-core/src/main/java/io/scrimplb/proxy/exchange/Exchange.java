@@ -265,6 +265,7 @@ public final class Exchange {
         search.begin(among, snapshot().connectTimeout(upstream), from.peer(), from.listener(), head.hasBody());
         search.describe(head, proxies());
         facts.inTree(from.listener().forParents(), upstream, accounting.clientAddress(), trusted);
+        facts.addScriptContext(head, from.peer(), upstream);
         try {
             boolean oneRequest = search.usesConnectionOnce(head, facts.connectionLogin || from.bound() != null);
             RequestWriter.write(head, from.peer(), trusted, facts, oneRequest, request.headBuffer());

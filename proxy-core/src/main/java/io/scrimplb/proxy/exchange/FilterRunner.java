@@ -15,6 +15,7 @@ import io.scrimplb.proxy.http.HeaderEdits;
 import io.scrimplb.proxy.http.IdentityHeaders.Sender;
 import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.http.RequestHead;
+import io.scrimplb.proxy.http.ScriptContext;
 import io.scrimplb.proxy.routing.CompiledListener;
 import io.scrimplb.proxy.routing.ProxyTrust;
 import io.scrimplb.proxy.routing.Route;
@@ -442,6 +443,11 @@ final class FilterRunner extends ParsedRequest {
     @Override
     public void respondWith(Responder responder) {
         facts().responder = responder;
+    }
+
+    @Override
+    public void setUser(String scheme, String name) {
+        facts().user = new ScriptContext.User(scheme, name);
     }
 
     @Override

@@ -5,13 +5,17 @@ import io.scrimplb.proxy.filter.LogFilter;
 import io.scrimplb.proxy.filter.Responder;
 import io.scrimplb.proxy.filter.RewrittenTarget;
 import io.scrimplb.proxy.http.HeadBuffer;
+import io.scrimplb.proxy.http.HeaderEdit;
 import io.scrimplb.proxy.http.HeaderEdits;
 import io.scrimplb.proxy.http.RequestHead;
 import io.scrimplb.proxy.http.RequestIds;
 import io.scrimplb.proxy.http.ResponseHead;
+import io.scrimplb.proxy.http.ScriptContext;
 import io.scrimplb.proxy.upstream.Upstream;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
+import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -71,6 +75,9 @@ public final class RequestFacts {
     /** The maximum body size, set by filters. */
     long maxBodyBytes;
 
+    /** The user whom a filter has authenticated, or null. */
+    ScriptContext.@Nullable User user;
+
     /** Selects the requests that are written to the access log. Set by filters. */
     LogFilter logged = LogFilter.ALL;
 
@@ -107,6 +114,29 @@ public final class RequestFacts {
         }
     }
 
+    /** Sets the {@link ScriptContext} header if the request may reach a script. Call after {@link #inTree}. */
+    void addScriptContext(RequestHead head, ClientPeer peer, Upstream to) {
+        String ofParent = fromParent ? head.firstValue(ScriptContext.HEADER.toLowerCase(Locale.ROOT)) : null;
+        if (!to.mayRunScripts()) {
+            if (ofParent != null) {
+                requestEdits.put(HeaderEdit.remove(ScriptContext.HEADER));
+            }
+            return;
+        }
+        InetSocketAddress client = peer.addresses().client();
+        ScriptContext context = new ScriptContext(
+                head.protocol(),
+                client == null ? "" : Integer.toString(client.getPort()),
+                ClientPeer.literal(peer.local().getAddress()),
+                maxBodyBytes != Long.MAX_VALUE,
+                user == null ? ScriptContext.User.NOBODY : user,
+                rewritten == null ? ScriptContext.Mount.ROOT : rewritten.mount(head));
+        if (ofParent != null) {
+            context = ScriptContext.parse(ofParent).followedBy(context);
+        }
+        requestEdits.put(HeaderEdit.set(ScriptContext.HEADER, context.format()));
+    }
+
     /** Returns the heap used by the fields whose size the client controls. */
     int keptBytes() {
         return upgrade.length()
@@ -123,6 +153,7 @@ public final class RequestFacts {
             stages = null;
         }
         responder = null;
+        user = null;
         errorPages = null;
         rewritten = null;
         destination = null;
@@ -157,6 +188,7 @@ public final class RequestFacts {
         maxBodyBytes = Long.MAX_VALUE;
         fromParent = false;
         isQuestion = false;
+        user = null;
         treeClient = null;
         forwardedClient = null;
         logged = LogFilter.ALL;

@@ -4,6 +4,7 @@ import io.scrimplb.proxy.http.HeaderEdit;
 import io.scrimplb.proxy.http.HttpHeader;
 import io.scrimplb.proxy.http.RequestHead;
 import io.scrimplb.proxy.http.RequestPath;
+import io.scrimplb.proxy.http.ScriptContext;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -77,6 +78,16 @@ public final class RewrittenTarget implements ResponseStage {
         path = wanted;
         inside = applicationPrefix;
         outside = clientPrefix;
+    }
+
+    /** Describes how the path of {@code head} has been rewritten. */
+    public ScriptContext.Mount mount(RequestHead head) {
+        if (path == null) {
+            return ScriptContext.Mount.ROOT;
+        }
+        return inside == null || outside == null
+                ? new ScriptContext.Mount(head.path().text(), path.text(), true)
+                : new ScriptContext.Mount(outside, inside, false);
     }
 
     /** Returns the heap used by the fields whose size the client controls. */

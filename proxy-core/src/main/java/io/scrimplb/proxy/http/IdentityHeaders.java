@@ -30,7 +30,7 @@ public final class IdentityHeaders {
 
         /**
          * A proxy that the operator trusts to authenticate users. It may send every identity header except the internal
-         * {@link LocalContent#FILE_HEADER}.
+         * {@link LocalContent#FILE_HEADER} and {@link ScriptContext#HEADER}.
          */
         IDENTITY_PROXY
     }
@@ -91,10 +91,11 @@ public final class IdentityHeaders {
 
     /**
      * Headers that override the request path in some frameworks. An attacker could request a public path and use such a
-     * header to reach a protected page (CVE-2018-14773). The list also includes Scrimp's internal {@code FILE_HEADER}.
+     * header to reach a protected page (CVE-2018-14773). The list also includes Scrimp's internal headers.
      */
     private static final List<String> PATH = List.of(
             LocalContent.FILE_HEADER,
+            ScriptContext.HEADER,
             "X-Original-URL",
             "X-Original-URI",
             "X-Original-Path",
@@ -160,7 +161,7 @@ public final class IdentityHeaders {
                 boolean entitled = switch (sender) {
                     case CLIENT -> false;
                     case PARENT -> name.wellKnown;
-                    case IDENTITY_PROXY -> !name.text.equalsIgnoreCase(LocalContent.FILE_HEADER);
+                    case IDENTITY_PROXY -> !isInternal(name.text);
                 };
                 if (entitled && HeaderField.is(b, start, name.text)) {
                     return false;
@@ -169,5 +170,10 @@ public final class IdentityHeaders {
             }
         }
         return listed;
+    }
+
+    /** Returns whether a header is used only between load balancers and their file servers. */
+    public static boolean isInternal(String name) {
+        return name.equalsIgnoreCase(LocalContent.FILE_HEADER) || name.equalsIgnoreCase(ScriptContext.HEADER);
     }
 }

@@ -118,18 +118,22 @@ public record LocalReply(
             throw new IllegalArgumentException("the status " + status + " is not between 200 and 599");
         }
         for (HttpHeader header : headers) {
-            boolean reserved = switch (HeaderEdit.kind(header.name())) {
-                case HeaderField.HOP_BY_HOP,
-                        HeaderField.CONNECTION,
-                        HeaderField.CONTENT_LENGTH,
-                        HeaderField.TRANSFER_ENCODING,
-                        HeaderField.UPGRADE -> true;
-                default -> header.is("X-Request-Id") || header.is("X-Scrimp-Error");
-            };
-            if (reserved) {
+            if (isReserved(header)) {
                 throw new IllegalArgumentException("the proxy writes the header " + header.name() + " itself");
             }
         }
+    }
+
+    /** Returns whether the proxy manages a response header itself, so that a reply or responder must not set it. */
+    public static boolean isReserved(HttpHeader header) {
+        return switch (HeaderEdit.kind(header.name())) {
+            case HeaderField.HOP_BY_HOP,
+                    HeaderField.CONNECTION,
+                    HeaderField.CONTENT_LENGTH,
+                    HeaderField.TRANSFER_ENCODING,
+                    HeaderField.UPGRADE -> true;
+            default -> header.is("X-Request-Id") || header.is("X-Scrimp-Error");
+        };
     }
 
     /** Returns a non-error reply with no headers and an empty body. */

@@ -14,8 +14,9 @@ import org.jspecify.annotations.Nullable;
  * @param substitutes a directory's index files (such as {@code index.html}) and its fallback file (such as {@code
  *     /app.html}, with a leading slash)
  * @param rewrites how a child load balancer may rewrite paths, if at all
+ * @param scripts whether the endpoint is a directory in which scripts are run
  */
-public record LocalContent(String id, List<String> substitutes, Optional<Rewrites> rewrites) {
+public record LocalContent(String id, List<String> substitutes, Optional<Rewrites> rewrites, boolean scripts) {
     /**
      * The header that controls substitute paths. For example, an endpoint may serve {@code /docs/index.html} as a
      * substitute for {@code /docs/}. The proxy must check access to the substitute too, which takes three steps:

@@ -42,6 +42,7 @@ import org.jspecify.annotations.Nullable;
  *     child load balancer
  * @param substitutes the {@linkplain io.scrimplb.proxy.spec.LocalContent#substitutes index and fallback files} of all
  *     endpoints
+ * @param scripts whether any endpoint runs scripts
  * @param problems the parts of the spec that were ignored
  */
 public record Upstream(
@@ -55,6 +56,7 @@ public record Upstream(
         Map<EndpointKey, HealthCheckSpec> checks,
         int levelsBelow,
         List<String> substitutes,
+        boolean scripts,
         List<SpecProblem> problems) {
     /** An upstream without endpoints, for routes whose requests must not reach any application. */
     public static final Upstream NOBODY = plain(
@@ -95,7 +97,18 @@ public record Upstream(
     /** Creates an upstream that has no TLS, filters, health checks or child load balancers. */
     public static Upstream plain(UpstreamSpec spec, State state, List<Endpoint> endpoints, Balancer balancer) {
         return new Upstream(
-                spec, state, endpoints, balancer, null, null, Optional.empty(), Map.of(), 0, List.of(), List.of());
+                spec,
+                state,
+                endpoints,
+                balancer,
+                null,
+                null,
+                Optional.empty(),
+                Map.of(),
+                0,
+                List.of(),
+                false,
+                List.of());
     }
 
     /** Returns a copy for dry runs. Selections made by the copy's balancer do not affect real requests. */
@@ -111,6 +124,7 @@ public record Upstream(
                 checks,
                 levelsBelow,
                 substitutes,
+                scripts,
                 problems);
     }
 
@@ -169,6 +183,7 @@ public record Upstream(
     public boolean takesOverFrom(Upstream earlier) {
         return connection().equals(earlier.connection())
                 && (filters == null || !filters.protectsMoreThan(earlier.filters))
+                && (!scripts || earlier.mayRunScripts())
                 && (earlier.hasUnknownSubstitutes()
                         || (earlier.substitutes.containsAll(substitutes) && !(levelsBelow > 0 && mayChangePath())));
     }
@@ -181,6 +196,11 @@ public record Upstream(
      */
     public boolean hasUnknownSubstitutes() {
         return levelsBelow > 0 || endpoints.isEmpty();
+    }
+
+    /** Returns whether a request may reach a script, which cannot be ruled out for unknown endpoints. */
+    public boolean mayRunScripts() {
+        return scripts || hasUnknownSubstitutes();
     }
 
     /**

@@ -528,7 +528,7 @@ class ProtectedPathsTest {
                 Optional.empty(),
                 Optional.empty(),
                 "",
-                Optional.of(new LocalContent("site", substitutes, Optional.empty())));
+                Optional.of(new LocalContent("site", substitutes, Optional.empty(), false)));
     }
 
     private static SpecBuilder site(FilterSpec protection, EndpointSpec... endpoints) {

@@ -290,6 +290,6 @@ class TreeProtectionTest {
                 Optional.of(new ChildSpec(1, 1, true)),
                 Optional.empty(),
                 "",
-                Optional.of(new LocalContent("app", List.of(), announced)));
+                Optional.of(new LocalContent("app", List.of(), announced, false)));
     }
 }

@@ -6,6 +6,6 @@ import org.junit.jupiter.api.Test;
 final class FilesArchitectureTest {
     @Test
     void packagesDependOnlyOnThoseBeforeThem() {
-        new PackageTable("io.scrimplb.app.files", "disk", "server", "").check();
+        new PackageTable("io.scrimplb.app.files", "catalogue", "disk", "php", "server", "").check();
     }
 }

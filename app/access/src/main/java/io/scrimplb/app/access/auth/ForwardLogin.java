@@ -19,6 +19,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
@@ -50,6 +51,9 @@ final class ForwardLogin implements Login {
     static final int MAX_IN_FLIGHT = 1024;
 
     private static final String SET_COOKIE = "Set-Cookie";
+
+    /** The endings of the names of headers that identify a user, in order of preference. */
+    private static final List<String> USER_SUFFIXES = List.of("user", "username", "login", "user-id", "uid", "email");
 
     /**
      * The error reply for a path that the auth service and the application might interpret differently. Such a path
@@ -166,6 +170,20 @@ final class ForwardLogin implements Login {
                 }
             }
         }
+        ParsedRequest.of(request).setUser("Forward", userName(answered));
+    }
+
+    /** Returns the value of the configured header that names the user, or an empty string if there is none. */
+    private String userName(List<HttpHeader> answered) {
+        for (String suffix : USER_SUFFIXES) {
+            for (String name : config.headers()) {
+                String value = HttpHeader.first(answered, name).orElse("");
+                if (!value.isEmpty() && name.toLowerCase(Locale.ROOT).endsWith(suffix)) {
+                    return value;
+                }
+            }
+        }
+        return "";
     }
 
     /**

@@ -32,7 +32,7 @@ final class PasswordFilter implements RequestFilter {
      *
      * @param identity {@code name:hash} in UTF-8. It is part of the cache key for verified passwords
      */
-    private record User(String hash, byte[] identity, HeaderEdit header) {}
+    private record User(String name, String hash, byte[] identity, HeaderEdit header) {}
 
     private final AuthSpec rule;
     private final PasswordChecks checks;
@@ -45,7 +45,7 @@ final class PasswordFilter implements RequestFilter {
         this.hashes = rule.users().values().stream().sorted().toList();
         rule.users().forEach((name, hash) -> {
             String inUtf8 = new String(name.getBytes(StandardCharsets.UTF_8), StandardCharsets.ISO_8859_1);
-            users.put(name, new User(hash, identity(name, hash), HeaderEdit.set(AuthSpec.USER_HEADER, inUtf8)));
+            users.put(name, new User(inUtf8, hash, identity(name, hash), HeaderEdit.set(AuthSpec.USER_HEADER, inUtf8)));
         });
     }
 
@@ -97,6 +97,7 @@ final class PasswordFilter implements RequestFilter {
     private static @Nullable LocalReply pass(User user, FilteredRequest request) {
         request.editRequest(AuthGuard.NO_PASSWORD);
         request.editRequest(user.header);
+        ParsedRequest.of(request).setUser("Basic", user.name);
         return null;
     }
 

@@ -73,7 +73,7 @@ public sealed interface LocalTarget {
         @Override
         public ApplicationOptions.Content content() {
             return new ApplicationOptions.Content(
-                    idOf(dir), Stream.concat(index.stream(), fallback.stream()).toList(), null);
+                    idOf(dir), Stream.concat(index.stream(), fallback.stream()).toList(), null, php.isPresent());
         }
     }
 
@@ -86,7 +86,7 @@ public sealed interface LocalTarget {
 
         @Override
         public ApplicationOptions.Content content() {
-            return new ApplicationOptions.Content(idOf(path), List.of(), null);
+            return new ApplicationOptions.Content(idOf(path), List.of(), null, false);
         }
     }
 }

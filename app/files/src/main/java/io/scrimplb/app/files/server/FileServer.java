@@ -8,6 +8,7 @@ import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpResponse;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.scrimplb.app.core.config.LocalTarget;
+import io.scrimplb.app.files.catalogue.FilesProblem;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.local.server.ApplicationProblem;
 import io.scrimplb.app.routing.local.server.HiddenHomes;

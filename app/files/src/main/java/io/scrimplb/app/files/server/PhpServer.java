@@ -10,15 +10,16 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.ConnectTimeoutException;
 import io.netty.channel.EventLoop;
-import io.netty.channel.socket.nio.NioDomainSocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import io.scrimplb.app.core.config.AllowedDirs;
 import io.scrimplb.app.core.process.LogLimiter;
+import io.scrimplb.app.files.catalogue.FilesProblem;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.app.routing.local.server.ApplicationProblem;
 import io.scrimplb.app.routing.local.server.UnixSockets;
+import io.scrimplb.proxy.transport.SocketApi;
 import io.scrimplb.proxy.transport.TightAllocator;
 import io.scrimplb.seed.io.IoErrorText;
 import java.io.IOException;
@@ -75,7 +76,7 @@ final class PhpServer {
                 .option(ChannelOption.ALLOCATOR, TightAllocator.INSTANCE)
                 .handler(handler);
         if (address instanceof UnixDomainSocketAddress socket) {
-            Channel connected = new NioDomainSocketChannel(UnixSockets.connect(socket.getPath(), allowed));
+            Channel connected = UnixSockets.connect(socket.getPath(), allowed, SocketApi.NIO);
             ChannelFactory<Channel> only = () -> connected;
             return client.channelFactory(only).register();
         }

@@ -226,7 +226,7 @@ public record BranchAnnouncement(List<Application> applications, List<Problem> p
             return null;
         }
         byte[] program = (group == null ? application.name() : group).getBytes(StandardCharsets.UTF_8);
-        return new ApplicationOptions.Content(UUID.nameUUIDFromBytes(program).toString(), List.of(), rewrites);
+        return new ApplicationOptions.Content(UUID.nameUUIDFromBytes(program).toString(), List.of(), rewrites, false);
     }
 
     private static ApplicationOptions.Rewrites announced(LocalContent.Rewrites rewrites) {

@@ -4,7 +4,6 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.EventLoop;
-import io.netty.channel.socket.nio.NioDomainSocketChannel;
 import io.scrimplb.app.core.config.LocalTarget;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
@@ -16,9 +15,9 @@ import io.scrimplb.proxy.transport.EventLoops;
 import io.scrimplb.proxy.transport.FailedWrites;
 import io.scrimplb.proxy.transport.LingeringClose;
 import io.scrimplb.proxy.transport.Loop;
+import io.scrimplb.proxy.transport.SocketApi;
 import io.scrimplb.seed.io.IoErrorText;
 import java.io.IOException;
-import java.nio.channels.SocketChannel;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
@@ -48,7 +47,7 @@ final class SocketRelay implements LocalServer {
     private void serve(Channel client, int retries) {
         Channel application;
         try {
-            application = new NioDomainSocketChannel(connect());
+            application = connect();
         } catch (IOException e) {
             if (UnixSockets.retry(e, retries, client.eventLoop(), () -> serve(client, retries + 1))) {
                 return;
@@ -63,8 +62,8 @@ final class SocketRelay implements LocalServer {
         var unused = client.deregister().addListener(left -> move(client, application));
     }
 
-    private SocketChannel connect() throws IOException {
-        SocketChannel connected = UnixSockets.connect(socket.path(), socket.allowed());
+    private Channel connect() throws IOException {
+        Channel connected = UnixSockets.connect(socket.path(), socket.allowed(), SocketApi.NIO);
         stopped = false;
         problem.clear();
         return connected;
@@ -100,7 +99,7 @@ final class SocketRelay implements LocalServer {
     public boolean hasStopped() {
         if (stopped) {
             try {
-                connect().close();
+                connect().unsafe().closeForcibly();
             } catch (IOException e) {
                 stopped = !UnixSockets.isBusy(e);
             }

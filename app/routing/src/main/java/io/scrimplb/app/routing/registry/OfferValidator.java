@@ -247,7 +247,8 @@ final class OfferValidator {
                 .map(content -> new LocalContent(
                         content.id(),
                         content.substitutes(),
-                        Optional.ofNullable(content.rewrites()).map(OfferValidator::rewrites)));
+                        Optional.ofNullable(content.rewrites()).map(OfferValidator::rewrites),
+                        content.scripts()));
     }
 
     private static LocalContent.Rewrites rewrites(ApplicationOptions.Rewrites announced) {

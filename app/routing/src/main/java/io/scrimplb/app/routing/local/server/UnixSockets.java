@@ -1,18 +1,28 @@
 package io.scrimplb.app.routing.local.server;
 
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelException;
 import io.netty.channel.EventLoop;
+import io.netty.channel.epoll.EpollDomainSocketChannel;
+import io.netty.channel.socket.nio.NioDomainSocketChannel;
+import io.netty.channel.unix.DomainSocketAddress;
+import io.netty.channel.unix.Socket;
 import io.scrimplb.app.core.config.AllowedDirs;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
+import io.scrimplb.proxy.transport.SocketApi;
 import io.scrimplb.seed.io.IoErrorText;
+import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
 import java.nio.channels.SocketChannel;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessMode;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.time.Duration;
@@ -28,6 +38,9 @@ public final class UnixSockets {
 
     /** Allows for the coarse clock that the kernel uses for file timestamps, which lags by up to 10 ms. */
     private static final Duration CLOCK_TOLERANCE = Duration.ofMillis(30);
+
+    /** The longest socket path that Linux accepts. Netty would silently truncate a longer path. */
+    private static final int MAX_PATH_BYTES = 107;
 
     private static final int MAX_RETRIES = 30;
     private static final long RETRY_MILLIS = 70;
@@ -46,11 +59,11 @@ public final class UnixSockets {
     private UnixSockets() {}
 
     /** Returns a connected channel on which nothing has been sent. Does not wait for a server that is busy. */
-    public static SocketChannel connect(Path socket, AllowedDirs allowed) throws IOException {
-        return connect(socket, allowed, ENGINES);
+    public static Channel connect(Path socket, AllowedDirs allowed, SocketApi api) throws IOException {
+        return connect(socket, allowed, api, ENGINES);
     }
 
-    static SocketChannel connect(Path socket, AllowedDirs allowed, List<Path> engines) throws IOException {
+    static Channel connect(Path socket, AllowedDirs allowed, SocketApi api, List<Path> engines) throws IOException {
         Instant begun = Instant.now();
         boolean reachesEngine = engines.stream().anyMatch(Files::isWritable);
         Path real = allowed.only().isEmpty() && !reachesEngine ? socket : socket.toRealPath();
@@ -63,17 +76,47 @@ public final class UnixSockets {
                 base = Objects.requireNonNull(real.getRoot());
             }
         }
-        SocketChannel channel = SocketChannel.open(StandardProtocolFamily.UNIX);
+        Channel channel = api == SocketApi.EPOLL ? connectWithEpoll(real) : connectWithNio(real);
         try {
-            channel.configureBlocking(false);
-            if (!channel.connect(UnixDomainSocketAddress.of(real))) {
-                channel.configureBlocking(true);
-                channel.finishConnect();
-            }
             if (!real.equals(base)) {
                 requireUnchanged(real, base, begun);
             }
             return channel;
+        } catch (IOException e) {
+            channel.unsafe().closeForcibly();
+            throw e;
+        }
+    }
+
+    private static Channel connectWithEpoll(Path path) throws IOException {
+        if (path.toString().getBytes(StandardCharsets.UTF_8).length > MAX_PATH_BYTES) {
+            throw new FileSystemException(null, null, "the path is longer than " + MAX_PATH_BYTES + " bytes");
+        }
+        Socket socket;
+        try {
+            socket = Socket.newSocketDomain();
+        } catch (ChannelException noDescriptor) {
+            throw new IOException(SocketApi.reason(noDescriptor), noDescriptor);
+        }
+        try {
+            // On Linux, connecting to a Unix socket succeeds or fails immediately.
+            socket.connect(new DomainSocketAddress(path.toString()));
+            return new EpollDomainSocketChannel(socket.intValue());
+        } catch (IOException e) {
+            socket.close();
+            throw e instanceof FileNotFoundException ? new NoSuchFileException(path.toString()) : e;
+        }
+    }
+
+    private static Channel connectWithNio(Path path) throws IOException {
+        SocketChannel channel = SocketChannel.open(StandardProtocolFamily.UNIX);
+        try {
+            channel.configureBlocking(false);
+            if (!channel.connect(UnixDomainSocketAddress.of(path))) {
+                channel.configureBlocking(true);
+                channel.finishConnect();
+            }
+            return new NioDomainSocketChannel(channel);
         } catch (IOException e) {
             channel.close();
             throw e;

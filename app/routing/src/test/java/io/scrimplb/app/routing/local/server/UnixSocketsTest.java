@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.scrimplb.app.core.config.AllowedDirs;
 import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.proxy.transport.SocketApi;
 import java.io.IOException;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
@@ -84,7 +85,9 @@ final class UnixSocketsTest {
 
     private static boolean connects(Path socket, AllowedDirs allowed, List<Path> engines) {
         try {
-            UnixSockets.connect(socket, allowed, engines).close();
+            UnixSockets.connect(socket, allowed, SocketApi.NIO, engines)
+                    .unsafe()
+                    .closeForcibly();
             return true;
         } catch (IOException refused) {
             return false;

@@ -1,4 +1,4 @@
-package io.scrimplb.app.files.server;
+package io.scrimplb.app.files.catalogue;
 
 import static io.scrimplb.app.model.problem.ProblemCode.error;
 

@@ -1,0 +1,27 @@
+package io.scrimplb.app.files.catalogue;
+
+import io.netty.handler.codec.DateFormatter;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import io.scrimplb.proxy.filter.ErrorPagesFilter;
+import io.scrimplb.proxy.filter.Responder;
+import io.scrimplb.proxy.http.HttpHeader;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Date;
+import java.util.List;
+
+/** Sends responses whose body is just the status text. A load balancer may replace it with an error page. */
+public final class StatusPage {
+    private StatusPage() {}
+
+    public static void send(Responder.Call call, int status, HttpHeader... additional) {
+        byte[] text = (HttpResponseStatus.valueOf(status) + "\n").getBytes(StandardCharsets.US_ASCII);
+        List<HttpHeader> headers = new ArrayList<>(List.of(additional));
+        headers.add(new HttpHeader("Date", DateFormatter.format(new Date())));
+        headers.add(new HttpHeader("Content-Type", "text/plain; charset=utf-8"));
+        headers.add(new HttpHeader("Server", ErrorPagesFilter.FILE_SERVER));
+        call.sendHead(status, headers, text.length);
+        call.write(ByteBuffer.wrap(text));
+    }
+}

@@ -1,0 +1,144 @@
+package io.scrimplb.app.files.php;
+
+import io.netty.util.NetUtil;
+import io.scrimplb.proxy.filter.RequestInfo;
+import io.scrimplb.proxy.http.HttpHeader;
+import io.scrimplb.proxy.http.IdentityHeaders;
+import io.scrimplb.proxy.http.RequestPath;
+import io.scrimplb.proxy.http.ScriptContext;
+import java.net.InetAddress;
+import java.util.LinkedHashMap;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Pattern;
+
+/** Builds the CGI variables for a request (RFC 3875, 4.1). Where nginx and Caddy agree on a value, it is used here too. */
+final class CgiVariables {
+
+    /**
+     * Matches the header names that are passed to scripts; other headers are dropped.
+     *
+     * <p>PHP sees {@code X_Real_IP}, {@code X.Real.IP} and {@code X-Real-IP} as the same variable. Allowing underscores
+     * or dots would therefore let a client forge a header that the load balancer sets.
+     */
+    private static final Pattern SAFE_NAME = Pattern.compile("[a-z0-9-]+");
+
+    /**
+     * Request headers that are not passed to scripts.
+     *
+     * <p>{@code Proxy} is dropped for security. It would become the variable HTTP_PROXY, which would let a client
+     * redirect the script's outgoing requests (CVE-2016-5385). The other headers describe the HTTP connection and its
+     * framing, and mean nothing in FastCGI.
+     */
+    private static final Set<String> DROPPED =
+            Set.of("proxy", "connection", "transfer-encoding", "content-length", "expect", "te", "trailer");
+
+    private CgiVariables() {}
+
+    /** @param bodyBytes the length of the body, which is ignored if the request announces none */
+    static Map<String, String> of(RequestInfo request, ScriptContext context, PhpScript script, long bodyBytes) {
+        Map<String, String> variables = new LinkedHashMap<>();
+        variables.put("GATEWAY_INTERFACE", "CGI/1.1");
+        // Include "nginx" in the server name, because WordPress enables permalinks without index.php only on servers
+        // that it recognizes. Naming Apache would be wrong, since rewrite rules in .htaccess files are ignored here.
+        variables.put("SERVER_SOFTWARE", "Scrimp (like nginx)");
+        // php-cgi refuses to run scripts without this variable.
+        variables.put("REDIRECT_STATUS", "200");
+        variables.put("REQUEST_METHOD", request.method());
+        variables.put("CONTENT_TYPE", request.header("Content-Type").orElse(""));
+        variables.put("CONTENT_LENGTH", "");
+        if (announcesBody(request)) {
+            variables.put("CONTENT_LENGTH", Long.toString(bodyBytes));
+            variables.put("HTTP_CONTENT_LENGTH", Long.toString(bodyBytes));
+        }
+        addHeaders(variables, request);
+        addConnection(variables, request, context);
+        addUser(variables, request, context.user());
+        addPaths(variables, request.target(), script, context.mount());
+        return variables;
+    }
+
+    static boolean announcesBody(RequestInfo request) {
+        return request.header("Content-Length").isPresent()
+                || request.header("Transfer-Encoding").isPresent();
+    }
+
+    private static void addHeaders(Map<String, String> variables, RequestInfo request) {
+        for (HttpHeader header : request.headers()) {
+            String name = header.name().toLowerCase(Locale.ROOT);
+            if (SAFE_NAME.matcher(name).matches() && !DROPPED.contains(name) && !IdentityHeaders.isInternal(name)) {
+                String separator = name.equals("cookie") ? "; " : ", ";
+                variables.merge(
+                        "HTTP_" + name.toUpperCase(Locale.ROOT).replace('-', '_'),
+                        header.value(),
+                        (earlier, later) -> earlier + separator + later);
+            }
+        }
+    }
+
+    private static void addConnection(Map<String, String> variables, RequestInfo request, ScriptContext context) {
+        boolean https = first(request, "X-Forwarded-Proto").orElse("").equalsIgnoreCase("https");
+        InetAddress server = NetUtil.createInetAddressFromIpAddressString(context.serverAddress());
+        variables.put("SERVER_PROTOCOL", context.protocol());
+        variables.put("SERVER_NAME", request.host());
+        variables.put("SERVER_ADDR", server == null ? "" : NetUtil.toAddressString(server));
+        variables.put("SERVER_PORT", first(request, "X-Forwarded-Port").orElse(https ? "443" : "80"));
+        variables.put("REMOTE_ADDR", NetUtil.toAddressString(request.client()));
+        variables.put("REMOTE_PORT", context.clientPort());
+        variables.put("REQUEST_SCHEME", https ? "https" : "http");
+        if (https) {
+            variables.put("HTTPS", "on");
+        }
+    }
+
+    private static Optional<String> first(RequestInfo request, String name) {
+        return request.header(name).map(list -> list.split(",", 2)[0].strip());
+    }
+
+    /** Unlike in nginx, the name never comes from an {@code Authorization} header that has not been verified. */
+    private static void addUser(Map<String, String> variables, RequestInfo request, ScriptContext.User user) {
+        if (user.name().isEmpty()) {
+            // Only an identity proxy or a filter can have set this header.
+            variables.put("REMOTE_USER", request.header("Remote-User").orElse(""));
+        } else {
+            variables.put("REMOTE_USER", user.name());
+            variables.put("AUTH_TYPE", user.scheme());
+        }
+    }
+
+    /**
+     * Adds the paths. Frameworks derive their base URL from REQUEST_URI and SCRIPT_NAME, so these two variables undo a
+     * rewrite that has led to the script or its directory.
+     *
+     * <p>A rewrite that selects a route of a front controller, such as from {@code /} to {@code /public/}, is not undone.
+     * Otherwise, the client could reach all other routes as well.
+     */
+    private static void addPaths(
+            Map<String, String> variables, String target, PhpScript script, ScriptContext.Mount mount) {
+        String uri = target;
+        String name = script.name();
+        String inside = RequestPath.decode(mount.inside());
+        if (target.startsWith(mount.inside())
+                && RequestPath.isWithin(name, inside, false)
+                && (!mount.whole() || name.equals(inside))) {
+            uri = mount.outside() + target.substring(mount.inside().length());
+            if (!name.equals(inside)) {
+                name = RequestPath.decode(mount.outside()) + name.substring(inside.length());
+            }
+            if (!mount.outside().isEmpty()) {
+                // Symfony and Laravel would add this prefix a second time.
+                variables.remove("HTTP_X_FORWARDED_PREFIX");
+            }
+        }
+        int question = target.indexOf('?');
+        variables.put("REQUEST_URI", uri);
+        variables.put("QUERY_STRING", question < 0 ? "" : target.substring(question + 1));
+        variables.put("DOCUMENT_ROOT", script.root());
+        variables.put("DOCUMENT_URI", name);
+        variables.put("SCRIPT_NAME", name);
+        variables.put("SCRIPT_FILENAME", script.root() + script.name());
+        variables.put("PATH_INFO", script.pathInfo());
+    }
+}

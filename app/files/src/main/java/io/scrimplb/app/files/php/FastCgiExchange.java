@@ -1,0 +1,194 @@
+package io.scrimplb.app.files.php;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.scrimplb.proxy.filter.Responder;
+import io.scrimplb.proxy.transport.Footprint;
+import io.scrimplb.seed.io.IoErrorText;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs one script over its own FastCGI connection. The request is never retried, so after a failure the client gets a
+ * 502 or a truncated response. A script may keep running after it has written its complete response.
+ */
+final class FastCgiExchange extends ChannelInboundHandlerAdapter {
+
+    /** How much a script may write after the end of its response. This stops endless output that no client reads. */
+    private static final int MAX_SURPLUS_BYTES = 1024 * 1024;
+
+    private static final int END_REQUEST = 3;
+    private static final int STDOUT = 6;
+    private static final int STDERR = 7;
+
+    private final PhpServer php;
+    private final Responder.Call call;
+    private final Spool requestBody;
+    private final ScriptResponse response;
+    private final ByteBuffer header = ByteBuffer.allocate(FastCgiRecords.HEADER_BYTES);
+
+    private @Nullable Channel server;
+
+    /** The size of the request records that the socket has not accepted yet. */
+    private int unsentBytes;
+
+    private long surplusBytes;
+
+    // State of the FastCGI record that is currently being read.
+    private int type;
+    private int contentLeft;
+    private int paddingLeft;
+
+    /** @param requestBody the complete body, which this object closes */
+    FastCgiExchange(PhpServer php, Responder.Call call, Spool requestBody, InternalRedirect redirect) {
+        this.php = php;
+        this.call = call;
+        this.requestBody = requestBody;
+        this.response = new ScriptResponse(php, call, redirect, this::deliver);
+    }
+
+    void start(Map<String, String> variables) {
+        ByteBuf beginning = FastCgiRecords.beginning(variables);
+        unsentBytes = beginning.capacity();
+        reportMemory();
+        requestBody.setListener(this::sendBody);
+        call.onClose(() -> {
+            response.close();
+            if (!response.isComplete()) {
+                disconnect();
+            }
+        });
+        php.connect(call, channel -> {
+            server = channel;
+            channel.pipeline().addLast(this);
+            channel.config().setAutoRead(true);
+            send(beginning);
+        });
+    }
+
+    /** Write failures are ignored, because the server may respond without reading the whole request. */
+    private void send(ByteBuf records) {
+        unsentBytes = records.capacity();
+        var unused = Objects.requireNonNull(server).writeAndFlush(records).addListener(written -> {
+            unsentBytes = 0;
+            if (written.isSuccess()) {
+                sendBody();
+            }
+        });
+    }
+
+    private void sendBody() {
+        try {
+            ByteBuffer piece = requestBody.poll();
+            if (piece != null) {
+                send(FastCgiRecords.input(piece));
+            } else if (requestBody.isEmpty()) {
+                var unused = Objects.requireNonNull(server).writeAndFlush(FastCgiRecords.input(ByteBuffer.allocate(0)));
+            }
+            scheduleDelivery();
+        } catch (IOException e) {
+            fail("cannot read an upload from its temporary file (" + IoErrorText.text(e) + ")");
+        }
+    }
+
+    @Override
+    public void channelRead(ChannelHandlerContext ctx, Object message) {
+        ByteBuf in = (ByteBuf) message;
+        try {
+            while (in.isReadable() && ctx.channel().isOpen()) {
+                read(in);
+            }
+        } finally {
+            in.release();
+        }
+        ctx.channel().config().setAutoRead(!response.isFull());
+    }
+
+    private void read(ByteBuf in) {
+        if (contentLeft > 0) {
+            ByteBuf content = in.readSlice(Math.min(contentLeft, in.readableBytes()));
+            contentLeft -= content.readableBytes();
+            if (type == STDOUT) {
+                response.add(content);
+                surplusBytes += content.readableBytes();
+                if (surplusBytes > MAX_SURPLUS_BYTES) {
+                    disconnect();
+                }
+            } else if (type == STDERR) {
+                php.log(content.toString(StandardCharsets.UTF_8));
+            }
+        } else if (paddingLeft > 0) {
+            in.skipBytes(1);
+            paddingLeft--;
+        } else if (!header.put(in.readByte()).hasRemaining()) {
+            beginRecord();
+            header.clear();
+        }
+    }
+
+    private void beginRecord() {
+        type = header.get(1);
+        contentLeft = Short.toUnsignedInt(header.getShort(4));
+        paddingLeft = Byte.toUnsignedInt(header.get(6));
+        if (header.get(0) != FastCgiRecords.VERSION) {
+            fail("the server does not speak FastCGI; correct files.php");
+        } else if (type == END_REQUEST) {
+            response.end();
+            disconnect();
+        }
+    }
+
+    @Override
+    public void channelReadComplete(ChannelHandlerContext ctx) {
+        scheduleDelivery();
+    }
+
+    private void scheduleDelivery() {
+        if (!call.isClosed()) {
+            call.execute(this::deliver);
+        }
+    }
+
+    private void deliver() {
+        response.deliver();
+        reportMemory();
+        if (server != null && server.isOpen()) {
+            server.config().setAutoRead(!response.isFull());
+        }
+    }
+
+    private void reportMemory() {
+        if (!response.isRedirected()) {
+            call.holdMemory(Footprint.SOCKET + unsentBytes + requestBody.memoryBytes() + response.memoryBytes());
+        }
+    }
+
+    private void fail(String reason) {
+        response.fail(reason);
+        disconnect();
+        scheduleDelivery();
+    }
+
+    private void disconnect() {
+        if (server != null) {
+            var unused = server.close();
+        }
+        requestBody.close();
+    }
+
+    @Override
+    public void channelInactive(ChannelHandlerContext ctx) {
+        fail("php-fpm closed the connection before the response was complete; see its log");
+    }
+
+    @Override
+    public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
+        fail("the connection to php-fpm has failed (" + IoErrorText.text(cause) + "); see its log");
+    }
+}

@@ -1,0 +1,288 @@
+package io.scrimplb.app.files.php;
+
+import io.netty.bootstrap.Bootstrap;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFactory;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.ConnectTimeoutException;
+import io.scrimplb.app.core.config.AllowedDirs;
+import io.scrimplb.app.core.process.LogLimiter;
+import io.scrimplb.app.files.catalogue.FilesProblem;
+import io.scrimplb.app.files.catalogue.StatusPage;
+import io.scrimplb.app.files.disk.DiskQueue;
+import io.scrimplb.app.files.disk.TemporaryFiles;
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.QuotedText;
+import io.scrimplb.app.model.schema.HostPort;
+import io.scrimplb.app.routing.local.server.ApplicationProblem;
+import io.scrimplb.app.routing.local.server.UnixSockets;
+import io.scrimplb.proxy.filter.RequestInfo;
+import io.scrimplb.proxy.filter.Responder;
+import io.scrimplb.proxy.http.LocalReply;
+import io.scrimplb.proxy.http.ScriptContext;
+import io.scrimplb.proxy.transport.SocketApi;
+import io.scrimplb.proxy.transport.TightAllocator;
+import io.scrimplb.seed.io.IoErrorText;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.net.SocketAddress;
+import java.net.SocketTimeoutException;
+import java.net.UnixDomainSocketAddress;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Runs the scripts of one application on its php-fpm server, and reports their errors. Thread-safe. */
+public final class PhpServer {
+
+    /** The body size limit unless {@code body-bytes} is set. It admits the 100 MiB chunks that Nextcloud uploads. */
+    static final long DEFAULT_BODY_BYTES = 128L << 20;
+
+    private static final Logger log = LoggerFactory.getLogger(PhpServer.class);
+
+    /** How long a client that reads nothing may block a PHP process whose output cannot be spooled. */
+    private static final Duration MAX_BLOCKED = Duration.ofSeconds(60);
+
+    private static final int CONNECT_MILLIS = 3_000;
+
+    private static final int MAX_LINE_CHARS = 1_000;
+
+    private final String application;
+    private final SocketAddress address;
+    private final AllowedDirs allowed;
+    private final DiskQueue disk;
+    private final TemporaryFiles temporary;
+    private final Duration maxBlocked;
+    private final ApplicationProblem ofConnection;
+    private final ApplicationProblem ofUploads;
+
+    /** Limits the rate of log messages, because clients can trigger script errors. */
+    private final LogLimiter limiter;
+
+    private volatile boolean stopped;
+
+    /**
+     * @param address a Unix socket or an unresolved host
+     * @param held tells whether the application is currently stopped on purpose
+     * @param disk the site's queue, on which the socket's path or the host name is looked up
+     */
+    public PhpServer(
+            String application,
+            SocketAddress address,
+            AllowedDirs allowed,
+            BooleanSupplier held,
+            DiskQueue disk,
+            TemporaryFiles temporary) {
+        this(application, address, allowed, held, disk, temporary, MAX_BLOCKED);
+    }
+
+    PhpServer(
+            String application,
+            SocketAddress address,
+            AllowedDirs allowed,
+            BooleanSupplier held,
+            DiskQueue disk,
+            TemporaryFiles temporary,
+            Duration maxBlocked) {
+        this.maxBlocked = maxBlocked;
+        this.application = application;
+        this.address = address;
+        this.allowed = allowed;
+        this.disk = disk;
+        this.temporary = temporary;
+        this.limiter = new LogLimiter(log, "messages from the scripts of application " + application);
+        this.ofConnection = new ApplicationProblem(application, held);
+        this.ofUploads = new ApplicationProblem(application, held);
+    }
+
+    /** Answers a call by running a script. Must be called from a callback or task of the call. */
+    public void run(Responder.Call call, PhpScript script, InternalRedirect redirect) {
+        RequestInfo request = call.request();
+        ScriptContext context =
+                ScriptContext.parse(request.header(ScriptContext.HEADER).orElse(""));
+        long maxBytes = context.bodyLimited() ? Long.MAX_VALUE : DEFAULT_BODY_BYTES;
+        if (request.header("Content-Length").map(Long::parseLong).orElse(0L) > maxBytes) {
+            refuseLargeBody(call);
+            return;
+        }
+        Spool body = newSpool(call, TemporaryFiles.Purpose.REQUIRED);
+        LongConsumer runScript = bodyBytes -> {
+            ofUploads.clear();
+            Map<String, String> variables = CgiVariables.of(request, context, script, bodyBytes);
+            if (FastCgiRecords.fits(variables)) {
+                new FastCgiExchange(this, call, body, redirect).start(variables);
+            } else {
+                body.close();
+                StatusPage.send(call, 431);
+            }
+        };
+        if (CgiVariables.announcesBody(request)) {
+            new Upload(this, call, body, maxBytes, runScript).start();
+        } else {
+            runScript.accept(0);
+        }
+    }
+
+    Duration maxBlocked() {
+        return maxBlocked;
+    }
+
+    Spool newSpool(Responder.Call call, TemporaryFiles.Purpose purpose) {
+        return new Spool(call, temporary, application, purpose);
+    }
+
+    void refuseLargeBody(Responder.Call call) {
+        log("refused a request body of more than " + (DEFAULT_BODY_BYTES >> 20) + " MiB; set body-bytes to allow it");
+        call.reply(LocalReply.BODY_TOO_LARGE);
+    }
+
+    void uploadFailed(IOException cause) {
+        ofUploads.set(FilesProblem.TEMPORARY_SPACE_EXHAUSTED.of(String.valueOf(cause.getMessage())));
+    }
+
+    /**
+     * Opens a connection for one request, or answers the call with an error. Connections are not reused, because an
+     * idle connection occupies a PHP process and might close just as a request is sent.
+     *
+     * @param connected receives the channel, which is not reading yet, unless the call has closed
+     */
+    void connect(Responder.Call call, Consumer<Channel> connected) {
+        connect(call, connected, 0);
+    }
+
+    private void connect(Responder.Call call, Consumer<Channel> connected, int retries) {
+        if (call.isClosed()) {
+            return;
+        }
+        Consumer<IOException> failed = cause -> {
+            Runnable again = () -> call.execute(() -> connect(call, connected, retries + 1));
+            if (cause instanceof DiskQueue.UnavailableException unavailable) {
+                call.reply(unavailable.reply());
+            } else if (!UnixSockets.retry(cause, retries, call.eventLoop(), again)) {
+                unreachable(cause);
+                StatusPage.send(call, 502);
+            }
+        };
+        Consumer<ChannelFuture> await = opening -> {
+            var unused = opening.addListener(done -> opened(call, opening, connected));
+        };
+        SocketApi api = call.socketApi();
+        DiskQueue.Ticket ticket = address instanceof UnixDomainSocketAddress socket
+                ? disk.submit(
+                        call,
+                        () -> UnixSockets.connect(socket.getPath(), allowed, api),
+                        (Channel channel) ->
+                                await.accept(bootstrap(call, () -> channel).register()),
+                        failed)
+                : disk.submit(
+                        call,
+                        this::resolveHost,
+                        host -> await.accept(bootstrap(call, api::client).connect(host)),
+                        failed);
+        call.onClose(ticket::cancel);
+    }
+
+    private static Bootstrap bootstrap(Responder.Call call, ChannelFactory<Channel> channel) {
+        return new Bootstrap()
+                .group(call.eventLoop())
+                .channelFactory(channel)
+                .disableResolver()
+                .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_MILLIS)
+                .option(ChannelOption.AUTO_CLOSE, false)
+                .option(ChannelOption.AUTO_READ, false)
+                .option(ChannelOption.ALLOCATOR, TightAllocator.INSTANCE)
+                .handler(new ChannelInboundHandlerAdapter());
+    }
+
+    private void opened(Responder.Call call, ChannelFuture result, Consumer<Channel> connected) {
+        if (!result.isSuccess()) {
+            unreachable(result.cause());
+            call.execute(() -> StatusPage.send(call, 502));
+        } else if (call.isClosed()) {
+            var unused = result.channel().close();
+        } else {
+            reached();
+            connected.accept(result.channel());
+        }
+    }
+
+    /** Looks up the host of php-fpm, which may block. The JDK caches the result for 30 s. */
+    private InetSocketAddress resolveHost() throws IOException {
+        InetSocketAddress host = (InetSocketAddress) address;
+        return new InetSocketAddress(InetAddress.getByName(host.getHostString()), host.getPort());
+    }
+
+    private void unreachable(Throwable cause) {
+        String shown = address instanceof InetSocketAddress host
+                ? new HostPort(host.getHostString(), host.getPort()).toString()
+                : "unix:" + address;
+        boolean timedOut = cause instanceof ConnectTimeoutException || cause instanceof SocketTimeoutException;
+        stopped = !UnixSockets.isBusy(cause) && !timedOut;
+        ofConnection.set(FilesProblem.PHP_UNREACHABLE.of(shown, IoErrorText.text(cause)));
+    }
+
+    private void reached() {
+        stopped = false;
+        ofConnection.clear();
+    }
+
+    /** Returns whether php-fpm refused the last connection. A server that is merely busy does not count as stopped. */
+    public boolean hasStopped() {
+        return stopped;
+    }
+
+    /** Logs what a script has written to its error stream, or what was wrong with its request or response. */
+    void log(String text) {
+        if (!text.isBlank() && limiter.take(Instant.now())) {
+            String line =
+                    text.substring(0, Math.min(text.length(), MAX_LINE_CHARS)).strip();
+            log.warn("application {}: php: {}", application, QuotedText.printable(line));
+        }
+    }
+
+    /**
+     * Returns any problem with php-fpm's Unix socket. This method blocks.
+     *
+     * <p>If the last connection to php-fpm failed, this method also tries to connect again. Load balancers may have
+     * stopped sending requests, so nothing else would notice that php-fpm is back.
+     */
+    public Optional<Problem> check() {
+        if (stopped || ofConnection.get().isPresent()) {
+            probe();
+        }
+        return address instanceof UnixDomainSocketAddress socket
+                ? UnixSockets.check(socket.getPath(), allowed)
+                : Optional.empty();
+    }
+
+    private void probe() {
+        try {
+            if (address instanceof UnixDomainSocketAddress socket) {
+                UnixSockets.connect(socket.getPath(), allowed, SocketApi.NIO)
+                        .unsafe()
+                        .closeForcibly();
+            } else {
+                try (Socket trial = new Socket()) {
+                    trial.connect(resolveHost(), CONNECT_MILLIS);
+                }
+            }
+            reached();
+        } catch (IOException e) {
+            unreachable(e);
+        }
+    }
+
+    public Optional<Problem> problem() {
+        return ofConnection.get().or(ofUploads::get);
+    }
+}

@@ -1,0 +1,225 @@
+package io.scrimplb.app.files.php;
+
+import io.netty.buffer.ByteBuf;
+import io.scrimplb.app.files.catalogue.StatusPage;
+import io.scrimplb.app.files.disk.TemporaryFiles;
+import io.scrimplb.proxy.filter.Responder;
+import io.scrimplb.proxy.http.LocalReply;
+import io.scrimplb.seed.io.IoErrorText;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Turns the output of a script into the response. Output is passed on as soon as the client can take it, so streaming
+ * works. Output that the client cannot take yet is spooled, so that the script can finish.
+ *
+ * <p>Only {@link #deliver} uses the call, so the other methods may be called from a channel handler.
+ */
+final class ScriptResponse {
+
+    /** Maximum size of the temporary file of one response, as in nginx. Beyond it, the script waits for the client. */
+    private static final long MAX_FILE_BYTES = 1L << 30;
+
+    private enum Output {
+        OPEN,
+        COMPLETE,
+        FAILED
+    }
+
+    private final PhpServer php;
+    private final Responder.Call call;
+    private final InternalRedirect redirect;
+    private final Spool body;
+    private final Runnable progress;
+    private final CgiHead head = new CgiHead();
+
+    private Output output = Output.OPEN;
+    private long bodyLeft = CgiHead.UNKNOWN_LENGTH;
+    private boolean headSent;
+    private boolean redirected;
+
+    /** Aborts the response if the script has to wait for too long. Null while the script is not waiting. */
+    private @Nullable Future<?> blockedTimer;
+
+    /** @param progress runs as a task of the call when {@link #deliver} should be called again */
+    ScriptResponse(PhpServer php, Responder.Call call, InternalRedirect redirect, Runnable progress) {
+        this.php = php;
+        this.call = call;
+        this.redirect = redirect;
+        this.progress = progress;
+        this.body = php.newSpool(call, TemporaryFiles.Purpose.OPTIONAL);
+        body.setListener(progress);
+    }
+
+    /** Consumes the part of {@code content} that belongs to the response. */
+    void add(ByteBuf content) {
+        if (output == Output.OPEN && !head.isComplete()) {
+            readHead(content);
+        }
+        if (output != Output.OPEN || !head.isComplete()) {
+            return;
+        }
+        int length = content.readableBytes();
+        if (bodyLeft != CgiHead.UNKNOWN_LENGTH) {
+            length = (int) Math.min(length, bodyLeft);
+            bodyLeft -= length;
+        }
+        body.add(content.readSlice(length).nioBuffer());
+        if (bodyLeft == 0) {
+            output = Output.COMPLETE;
+        }
+    }
+
+    private void readHead(ByteBuf content) {
+        try {
+            head.read(content);
+        } catch (IllegalArgumentException invalid) {
+            fail(describe(invalid));
+        }
+        if (head.isComplete()) {
+            boolean empty = call.request().method().equals("HEAD")
+                    || List.of(204, 304).contains(head.status())
+                    || head.internalRedirect().isPresent();
+            bodyLeft = empty ? 0 : head.contentLength();
+        }
+    }
+
+    private static String describe(IllegalArgumentException invalidHead) {
+        return "the header of a response is not valid: " + invalidHead.getMessage();
+    }
+
+    /** Records that the script has ended. */
+    void end() {
+        if (!head.isComplete() || bodyLeft > 0) {
+            fail("a script has ended before its response was complete");
+        } else if (output == Output.OPEN) {
+            output = Output.COMPLETE;
+        }
+    }
+
+    /** Records that no more output will arrive. Does nothing if the response needs none. */
+    void fail(String reason) {
+        if (output == Output.OPEN) {
+            output = Output.FAILED;
+            php.log(reason);
+        }
+    }
+
+    /** Returns whether the script has written its whole response, which the client may not have received yet. */
+    boolean isComplete() {
+        return output == Output.COMPLETE;
+    }
+
+    /** Returns whether the script has to wait for the client or the disk. */
+    boolean isFull() {
+        return output == Output.OPEN && body.isFull();
+    }
+
+    /** Returns whether the call has been handed over to the internal redirect. */
+    boolean isRedirected() {
+        return redirected;
+    }
+
+    long memoryBytes() {
+        return head.memoryBytes() + body.memoryBytes();
+    }
+
+    /** Sends as much as the client can take. Must be called from a task of the call. */
+    void deliver() {
+        if (redirected || call.isClosed()) {
+            return;
+        }
+        if (!headSent) {
+            deliverHead();
+        }
+        try {
+            if (headSent) {
+                deliverBody();
+                watchBlockedScript();
+            }
+        } catch (IOException e) {
+            php.log("cannot read a response from its temporary file (" + IoErrorText.text(e) + ")");
+            call.reply(LocalReply.INTERNAL_ERROR);
+        }
+    }
+
+    private void deliverHead() {
+        Optional<String> target = head.internalRedirect();
+        if (!head.isComplete()) {
+            if (output == Output.FAILED) {
+                StatusPage.send(call, 502);
+            }
+        } else if (target.isPresent()) {
+            redirected = true;
+            redirect.serve(target.get(), head.headersForFile());
+        } else if (!head.asksForSendfile() || !body.isEmpty()) {
+            try {
+                call.sendHead(head.status(), head.headersForClient(), head.contentLength());
+                headSent = true;
+            } catch (IllegalArgumentException invalid) {
+                php.log(describe(invalid));
+                StatusPage.send(call, 502);
+            }
+        } else if (output != Output.OPEN) {
+            // Without an error, the client would save an empty file.
+            php.log("X-Sendfile is not supported; make the application send X-Accel-Redirect, and set files.internal");
+            StatusPage.send(call, 502);
+        }
+    }
+
+    private void deliverBody() throws IOException {
+        while (call.isWritable()) {
+            ByteBuffer piece = body.poll();
+            if (piece == null) {
+                break;
+            }
+            call.write(piece);
+            cancelTimer();
+        }
+        if (call.isClosed()) {
+            return;
+        }
+        if (!body.isEmpty()) {
+            if (head.allowsBuffering() && body.fileBytes() < MAX_FILE_BYTES) {
+                body.spill();
+            }
+            if (!call.isWritable()) {
+                call.whenWritable(progress);
+            }
+        } else if (output == Output.COMPLETE) {
+            call.end();
+        } else if (output == Output.FAILED) {
+            call.reply(LocalReply.UPSTREAM_RESET);
+        }
+    }
+
+    private void watchBlockedScript() {
+        if (!isFull()) {
+            cancelTimer();
+        } else if (blockedTimer == null) {
+            Runnable abort = () -> call.execute(() -> call.reply(LocalReply.CLIENT_TIMEOUT));
+            blockedTimer = call.eventLoop().schedule(abort, php.maxBlocked().toNanos(), TimeUnit.NANOSECONDS);
+        }
+    }
+
+    private void cancelTimer() {
+        if (blockedTimer != null) {
+            blockedTimer.cancel(false);
+            blockedTimer = null;
+        }
+    }
+
+    /** Discards the spooled output after the call has closed. */
+    void close() {
+        cancelTimer();
+        body.close();
+        if (output == Output.OPEN) {
+            output = Output.FAILED;
+        }
+    }
+}

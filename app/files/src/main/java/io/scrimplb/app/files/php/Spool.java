@@ -1,0 +1,209 @@
+package io.scrimplb.app.files.php;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.scrimplb.app.files.disk.TemporaryFiles;
+import io.scrimplb.proxy.filter.Responder;
+import io.scrimplb.proxy.transport.ClientAddresses;
+import java.io.EOFException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.util.Objects;
+import java.util.concurrent.Callable;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A queue of bytes that overflows from memory into a temporary file. No method blocks. At most one disk operation is in
+ * progress at a time, and the listener is called when it ends.
+ *
+ * <p>All buffers are unpooled heap buffers, so they do not need to be released.
+ */
+final class Spool {
+
+    /** The amount of data that may wait in memory. Most forms and pages are smaller, and never touch the disk. */
+    static final int MEMORY_BYTES = 64 * 1024;
+
+    /** Maximum size of a piece returned by {@link #poll}. A piece fits in one FastCGI record. */
+    private static final int PIECE_BYTES = 60 * 1024;
+
+    private final Responder.Call call;
+    private final TemporaryFiles temporary;
+    private final String application;
+    private final TemporaryFiles.Purpose purpose;
+
+    private Runnable listener = () -> {};
+
+    // The queued bytes, from the oldest to the newest: a piece read from the file, the rest of the file, and the tail.
+    private @Nullable ByteBuf loaded;
+    private TemporaryFiles.@Nullable TemporaryFile file;
+    private ByteBuf tail = Unpooled.EMPTY_BUFFER;
+
+    private long readPosition;
+    private long writePosition;
+
+    /** The size of the buffer that a disk thread is using, or 0. Only that thread may access the file meanwhile. */
+    private int busyBytes;
+
+    private @Nullable IOException writeFailure;
+    private @Nullable IOException readFailure;
+    private boolean closed;
+
+    Spool(Responder.Call call, TemporaryFiles temporary, String application, TemporaryFiles.Purpose purpose) {
+        this.call = call;
+        this.temporary = temporary;
+        this.application = application;
+        this.purpose = purpose;
+    }
+
+    /** Replaces the listener, which runs as a task of the call. */
+    void setListener(Runnable next) {
+        listener = next;
+    }
+
+    /** Appends a copy of the data in memory. The caller must pause its source while {@link #isFull} is true. */
+    void add(ByteBuffer data) {
+        if (tail.writableBytes() < data.remaining()) {
+            // Use a new buffer, because pieces of the old one may still be in use.
+            int waiting = tail.readableBytes();
+            int capacity = Math.max(waiting + data.remaining(), Math.min(2 * waiting, 2 * MEMORY_BYTES));
+            tail = allocate(capacity).writeBytes(tail);
+        }
+        tail.writeBytes(data);
+    }
+
+    private static ByteBuf allocate(int capacity) {
+        return Unpooled.wrappedBuffer(new byte[capacity]).clear();
+    }
+
+    boolean isFull() {
+        return tail.readableBytes() > MEMORY_BYTES;
+    }
+
+    boolean isEmpty() {
+        return loaded == null && busyBytes == 0 && readPosition == writePosition && !tail.isReadable();
+    }
+
+    long memoryBytes() {
+        return (long) tail.capacity() + busyBytes + (loaded == null ? 0 : loaded.capacity());
+    }
+
+    long fileBytes() {
+        return writePosition;
+    }
+
+    /** Returns why the last {@link #spill} failed, or null. Such a failure loses no data. */
+    @Nullable
+    IOException writeFailure() {
+        return writeFailure;
+    }
+
+    /** Starts moving data to the file if the memory is full. After a failure, does nothing until a piece is removed. */
+    void spill() {
+        if (!isFull() || busyBytes > 0 || writeFailure != null || closed) {
+            return;
+        }
+        ByteBuf data = tail;
+        tail = Unpooled.EMPTY_BUFFER;
+        long client = ClientAddresses.clientKey(call.request().client());
+        Callable<Long> write = () -> {
+            if (file == null) {
+                file = temporary.create(application, client, purpose);
+            }
+            file.append(data);
+            return file.size();
+        };
+        runOnDisk(data.capacity(), write, size -> writePosition = size, cause -> {
+            writeFailure = cause;
+            ByteBuf newer = tail;
+            tail = data;
+            add(newer.nioBuffer());
+        });
+    }
+
+    /**
+     * Removes and returns the oldest piece. Returns null if the queue is empty or is waiting for the disk.
+     *
+     * @throws IOException if the file could not be read
+     */
+    @Nullable
+    ByteBuffer poll() throws IOException {
+        if (readFailure != null) {
+            throw readFailure;
+        }
+        ByteBuf piece = loaded;
+        loaded = null;
+        if (piece == null) {
+            if (busyBytes > 0 || closed || isEmpty()) {
+                return null;
+            }
+            if (readPosition < writePosition) {
+                load();
+                return null;
+            }
+            piece = tail.readSlice(Math.min(PIECE_BYTES, tail.readableBytes()));
+            tail = tail.isReadable() ? tail : Unpooled.EMPTY_BUFFER;
+        }
+        writeFailure = null;
+        return piece.nioBuffer();
+    }
+
+    private void load() {
+        FileChannel source = Objects.requireNonNull(file).channel();
+        long position = readPosition;
+        int length = (int) Math.min(PIECE_BYTES, writePosition - position);
+        Callable<ByteBuf> read = () -> {
+            ByteBuf piece = allocate(length);
+            if (piece.writeBytes(source, position, length) <= 0) {
+                throw new EOFException("the file has been truncated");
+            }
+            return piece;
+        };
+        Consumer<ByteBuf> done = piece -> {
+            loaded = piece;
+            readPosition += piece.readableBytes();
+        };
+        runOnDisk(length, read, done, cause -> readFailure = cause);
+    }
+
+    private <T> void runOnDisk(int bytes, Callable<T> work, Consumer<T> done, Consumer<IOException> failed) {
+        busyBytes = bytes;
+        Consumer<T> afterSuccess = done.andThen(result -> diskFinished());
+        Consumer<IOException> afterFailure = failed.andThen(cause -> diskFinished());
+        if (file == null) {
+            temporary.queue().submit(call, work, afterSuccess, afterFailure);
+        } else {
+            temporary.queue().resume(call, work, afterSuccess, afterFailure);
+        }
+    }
+
+    private void diskFinished() {
+        busyBytes = 0;
+        if (closed || readPosition == writePosition) {
+            deleteFile();
+        }
+        if (!closed) {
+            listener.run();
+        }
+    }
+
+    private void deleteFile() {
+        if (file != null) {
+            temporary.queue().execute(file::close);
+            file = null;
+            readPosition = 0;
+            writePosition = 0;
+        }
+    }
+
+    /** Discards the contents. May be called repeatedly. */
+    void close() {
+        closed = true;
+        loaded = null;
+        tail = Unpooled.EMPTY_BUFFER;
+        if (busyBytes == 0) {
+            deleteFile();
+        }
+    }
+}

@@ -1,0 +1,71 @@
+package io.scrimplb.app.files.php;
+
+import io.scrimplb.app.files.catalogue.StatusPage;
+import io.scrimplb.app.files.disk.DiskQueue;
+import io.scrimplb.proxy.filter.Responder;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.function.LongConsumer;
+
+/**
+ * Collects a request body before its script starts. This keeps slow clients from occupying a PHP process, and provides
+ * the length of a chunked body, which PHP must know in advance.
+ */
+final class Upload {
+    private final PhpServer php;
+    private final Responder.Call call;
+    private final Spool body;
+    private final long maxBytes;
+    private final LongConsumer completed;
+
+    private long bytes;
+    private boolean complete;
+
+    /** @param completed receives the length of the body, and becomes responsible for closing the spool */
+    Upload(PhpServer php, Responder.Call call, Spool body, long maxBytes, LongConsumer completed) {
+        this.php = php;
+        this.call = call;
+        this.body = body;
+        this.maxBytes = maxBytes;
+        this.completed = completed;
+    }
+
+    void start() {
+        call.onClose(() -> {
+            if (!complete) {
+                body.close();
+            }
+        });
+        body.setListener(this::proceed);
+        proceed();
+    }
+
+    /** Waits for either the client or the disk, but never both, so that the body is safely stored when it ends. */
+    private void proceed() {
+        call.holdMemory(body.memoryBytes());
+        IOException failure = body.writeFailure();
+        if (failure instanceof DiskQueue.UnavailableException unavailable) {
+            call.reply(unavailable.reply());
+        } else if (failure != null) {
+            php.uploadFailed(failure);
+            StatusPage.send(call, 507);
+        } else if (body.isFull()) {
+            body.spill();
+        } else {
+            call.read(this::receive);
+        }
+    }
+
+    private void receive(ByteBuffer data) {
+        bytes += data.remaining();
+        if (bytes > maxBytes) {
+            php.refuseLargeBody(call);
+        } else if (data.hasRemaining()) {
+            body.add(data);
+            proceed();
+        } else {
+            complete = true;
+            completed.accept(bytes);
+        }
+    }
+}
