@@ -84,6 +84,9 @@ public interface ClientStream {
         cut(false);
     }
 
+    /** Passes on the allowance of the response that is about to start, for timers that run outside the exchange. */
+    default void allowPause(PauseAllowance allowance) {}
+
     /** Sends an interim response (1xx) other than 101. Only called for clients that understand them. */
     void interim(ResponseHead head);
 

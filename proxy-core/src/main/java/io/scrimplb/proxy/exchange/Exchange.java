@@ -66,7 +66,7 @@ public final class Exchange {
     private final ExchangeResources resources;
     private final RequestFacts facts = new RequestFacts();
     private final OutgoingRequest request = new OutgoingRequest();
-    private final ExchangeProgress progress = new ExchangeProgress();
+    private final ExchangeProgress progress;
     private final RequestPacer.Ticket ticket = new RequestPacer.Ticket(() -> client().isWritable(), this::resumeHeld);
     private final PausedTransfer paused;
     private final ExchangeRecord accounting;
@@ -119,6 +119,7 @@ public final class Exchange {
         this.paused = new PausedTransfer(resources.loop());
         this.accounting = new ExchangeRecord(resources);
         this.search = new EndpointSearch(resources, request, accounting);
+        this.progress = new ExchangeProgress(search.attempt());
     }
 
     // ---- The request
@@ -529,13 +530,29 @@ public final class Exchange {
             }
             charge();
         }
-        progress.startResponse();
+        progress.startResponse(allowPause(head));
         facts.connectionLogin |= head.connectionLogin;
         EndpointStream from = endpoint;
         answeredEarly = !request.done() || from == null || !from.isSent();
         request.drop();
         client().responseHead(head, facts, framing, request.done());
         written();
+    }
+
+    private @Nullable PauseAllowance allowPause(ResponseHead head) {
+        long length = head.lines.contentLength;
+        Channel connection = client().holder().clientChannel();
+        if (connection == null || (length != HeaderLines.NO_LENGTH && length < PauseAllowance.MIN_RESPONSE_BYTES)) {
+            return null;
+        }
+        PauseAllowance allowance = new PauseAllowance(
+                resources,
+                client().listener(),
+                connection,
+                accounting.clientAddress(),
+                deadlines().tunnelIdle());
+        client().allowPause(allowance);
+        return allowance;
     }
 
     /**
@@ -948,6 +965,7 @@ public final class Exchange {
         accounting.end(cause, search.attempt().retries());
         search.attempt().end(Outcome.of(cause));
         search.reset();
+        progress.end();
         ClientStream from = client();
         client = null;
         snapshot = null;

@@ -4,6 +4,7 @@ import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.routing.Snapshot;
 import io.scrimplb.proxy.transport.MinimumRate;
 import io.scrimplb.proxy.transport.StallTimer;
+import io.scrimplb.proxy.upstream.Attempt;
 import org.jspecify.annotations.Nullable;
 
 /** Tracks the progress of an exchange and detects timeouts. Times are {@link System#nanoTime()} values. */
@@ -22,8 +23,14 @@ final class ExchangeProgress {
     private final StallTimer unread = new StallTimer();
 
     private final MinimumRate rate = new MinimumRate();
+    private final Attempt attempt;
+    private @Nullable PauseAllowance pause;
     private int interims;
     private boolean responseStarted;
+
+    ExchangeProgress(Attempt attempt) {
+        this.attempt = attempt;
+    }
 
     void begin(long nowNanos) {
         watch.restart(nowNanos);
@@ -46,9 +53,19 @@ final class ExchangeProgress {
         return interims > 0;
     }
 
-    /** Records that the head of the final response is being sent to the client. */
-    void startResponse() {
+    /**
+     * Records that the head of the final response is being sent to the client.
+     *
+     * @param allowance null if the client may not pause the response beyond the idle timeout
+     */
+    void startResponse(@Nullable PauseAllowance allowance) {
         responseStarted = true;
+        pause = allowance;
+    }
+
+    /** Drops the reference to the client's connection before the exchange is pooled. */
+    void end() {
+        pause = null;
     }
 
     boolean responseStarted() {
@@ -81,8 +98,10 @@ final class ExchangeProgress {
             unread.restart(nowNanos);
         }
         if (responseStarted) {
+            long pausedNanos = unread.still(client.pendingMark() + client.bytesTaken(), nowNanos);
             if (isTooSlow(clientReads, client.bytesTaken(), deadlines, nowNanos)
-                    || unread.still(client.pendingMark() + client.bytesTaken(), nowNanos) > deadlines.clientIdle()) {
+                    || (clientReads && still > deadlines.tunnelIdle())
+                    || (pausedNanos > deadlines.clientIdle() && !mayStayPaused(client, pausedNanos))) {
                 return LocalReply.CLIENT_TIMEOUT;
             }
             return still > deadlines.tunnelIdle() ? LocalReply.UPSTREAM_TIMEOUT : null;
@@ -105,6 +124,10 @@ final class ExchangeProgress {
             return still > deadlines.firstByte() ? LocalReply.UPSTREAM_TIMEOUT : null;
         }
         return still > deadlines.clientIdle() ? LocalReply.CLIENT_TIMEOUT : null;
+    }
+
+    private boolean mayStayPaused(ClientStream client, long pausedNanos) {
+        return pause != null && !attempt.mustFreeEndpoint() && pause.permits(client, pausedNanos);
     }
 
     /**

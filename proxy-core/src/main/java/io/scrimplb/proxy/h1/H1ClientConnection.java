@@ -10,6 +10,7 @@ import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.scrimplb.proxy.exchange.BoundConnections;
 import io.scrimplb.proxy.exchange.Exchange;
 import io.scrimplb.proxy.exchange.ExchangeRecord;
+import io.scrimplb.proxy.exchange.PauseAllowance;
 import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.http.RequestHead;
 import io.scrimplb.proxy.routing.ListenerHandle;
@@ -78,6 +79,9 @@ public final class H1ClientConnection extends SweepableHandler {
     private @Nullable ChannelHandlerContext ctx;
     private @Nullable Exchange exchange;
     private Phase phase = Phase.HEAD;
+
+    /** The allowance of the latest download, whose end may still be buffered. */
+    private @Nullable PauseAllowance pause;
 
     /**
      * Whether {@link #advance} is running. Processing a request can call that method again, and such nested calls are
@@ -389,7 +393,7 @@ public final class H1ClientConnection extends SweepableHandler {
             }
         } else {
             leave();
-            LingeringClose.of(h1.loop, channel, more, stallNanos);
+            LingeringClose.of(h1.loop, channel, more, stallNanos, pause == null ? null : pause::permits);
         }
     }
 
@@ -416,6 +420,19 @@ public final class H1ClientConnection extends SweepableHandler {
 
     // ---- Deadlines
 
+    void allowPause(PauseAllowance allowance) {
+        pause = allowance;
+    }
+
+    /** Returns whether the idle timeout has expired, unless the client has merely paused a download. */
+    private boolean isOverdue(long stillNanos, Snapshot.Deadlines deadlines) {
+        if (stillNanos <= deadlines.clientIdle()) {
+            return false;
+        }
+        Channel channel = clientChannel();
+        return pause == null || (SendBuffer.isSent(channel) && !waitsInKernel(channel)) || !pause.permits(stillNanos);
+    }
+
     @Override
     public void sweep(long nowNanos) {
         Snapshot.Deadlines deadlines = h1.context.snapshot().deadlines();
@@ -424,7 +441,7 @@ public final class H1ClientConnection extends SweepableHandler {
             bound.closeRetired();
         }
         Exchange current = exchange;
-        if (inputEnded && watch.still(stream.pendingMark() + stream.bytesOut(), nowNanos) > deadlines.clientIdle()) {
+        if (inputEnded && isOverdue(watch.still(stream.pendingMark() + stream.bytesOut(), nowNanos), deadlines)) {
             // The client has closed its side, and the idle timeout has passed without progress. The client is most
             // likely gone, so close the connection.
             context().close();
@@ -436,7 +453,7 @@ public final class H1ClientConnection extends SweepableHandler {
             }
         } else if (input.isEmpty() && mustClose()) {
             drain();
-        } else if (watch.still(stream.pendingMark(), nowNanos) > deadlines.clientIdle()) {
+        } else if (isOverdue(watch.still(stream.pendingMark(), nowNanos), deadlines)) {
             if (stream.isWritable()) {
                 context().channel().close();
             } else {

@@ -7,6 +7,7 @@ import io.scrimplb.proxy.exchange.BoundConnections;
 import io.scrimplb.proxy.exchange.ClientPeer;
 import io.scrimplb.proxy.exchange.ClientStream;
 import io.scrimplb.proxy.exchange.EndpointStream;
+import io.scrimplb.proxy.exchange.PauseAllowance;
 import io.scrimplb.proxy.exchange.RequestFacts;
 import io.scrimplb.proxy.http.HeadBuffer;
 import io.scrimplb.proxy.http.LocalReply;
@@ -66,6 +67,11 @@ final class H1ClientStream implements ClientStream {
     }
 
     // ---- Responses
+
+    @Override
+    public void allowPause(PauseAllowance allowance) {
+        connection.allowPause(allowance);
+    }
 
     @Override
     public void interim(ResponseHead head) {

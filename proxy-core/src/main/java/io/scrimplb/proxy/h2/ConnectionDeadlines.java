@@ -71,11 +71,16 @@ final class ConnectionDeadlines {
                 : nowNanos - frameNanos > deadlines.clientHeader();
     }
 
-    /** Returns whether the client has stopped reading for too long. Any progress restarts the timeout. */
-    boolean unread(Channel channel, long nowNanos, Deadlines deadlines) {
+    /** Returns whether the client has sent nothing for half of the idle timeout. */
+    boolean isSilent(long nowNanos, Deadlines deadlines) {
+        return nowNanos - readNanos > deadlines.clientIdle() / 2;
+    }
+
+    /** Returns the time since the client stopped reading from its socket. Any progress restarts the measurement. */
+    long unreadNanos(Channel channel, long nowNanos) {
         if (channel.isWritable()) {
             unsent.restart(nowNanos);
         }
-        return unsent.still(LingeringClose.pendingMark(channel), nowNanos) > deadlines.clientIdle();
+        return unsent.still(LingeringClose.pendingMark(channel), nowNanos);
     }
 }

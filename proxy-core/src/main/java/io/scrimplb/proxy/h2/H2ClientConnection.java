@@ -7,6 +7,7 @@ import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2Stream;
 import io.scrimplb.proxy.exchange.ClientPeer;
+import io.scrimplb.proxy.exchange.PauseAllowance;
 import io.scrimplb.proxy.routing.ListenerHandle;
 import io.scrimplb.proxy.routing.Snapshot;
 import io.scrimplb.proxy.tls.TlsSession;
@@ -22,6 +23,7 @@ import io.scrimplb.proxy.workaround.GoAwayTiming;
 import java.net.InetAddress;
 import java.util.Objects;
 import java.util.function.Consumer;
+import java.util.function.LongPredicate;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -42,6 +44,10 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
     private final GracefulShutdown shutdown = new GracefulShutdown();
     private final GoAwayTiming timing = new GoAwayTiming();
     private @Nullable ClientPeer peer;
+
+    /** The allowance of the download that was completed last, whose end may still be buffered. */
+    private @Nullable PauseAllowance pause;
+
     private @Nullable RequestPacer pacer;
     private boolean settingsReceived;
 
@@ -432,7 +438,8 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
             return;
         }
         context().pipeline().remove(this);
-        LingeringClose.of(h2().loop(), channel, linger, snapshot().deadlines().clientIdle());
+        LongPredicate mayPause = pause != null && code == Http2Error.NO_ERROR ? pause::permits : null;
+        LingeringClose.of(h2().loop(), channel, linger, snapshot().deadlines().clientIdle(), mayPause);
     }
 
     @Override
@@ -526,6 +533,23 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
         }
     }
 
+    void allowPause(PauseAllowance allowance) {
+        pause = allowance;
+    }
+
+    private boolean isUnreadForTooLong(long nowNanos, Snapshot.Deadlines allowed) {
+        long unreadNanos = deadlines.unreadNanos(context().channel(), nowNanos);
+        if (unreadNanos <= allowed.clientIdle()) {
+            return false;
+        }
+        // A client that keeps sending frames without reading the answers has not merely paused a download.
+        if (!deadlines.isSilent(nowNanos, allowed)) {
+            return true;
+        }
+        return streams().sum(stream -> stream.mayStayPaused(unreadNanos) ? 1 : 0) == 0
+                && (pause == null || !pause.permits(unreadNanos));
+    }
+
     @Override
     public void sweep(long nowNanos) {
         // If the listener closed while this connection was being accepted, we may have missed the signal to drain.
@@ -544,7 +568,7 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
         if (!isOpen()) {
             return;
         }
-        if (deadlines.unread(context().channel(), nowNanos, allowed)) {
+        if (isUnreadForTooLong(nowNanos, allowed)) {
             LingeringClose.reset(context().channel());
             return;
         }

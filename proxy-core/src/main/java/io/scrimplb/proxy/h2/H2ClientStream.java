@@ -278,6 +278,9 @@ final class H2ClientStream extends MultiplexedStream implements H2Stream {
         input.close();
         if (!reset && !stream.isResetSent()) {
             connection.codec().guard().served();
+            if (pause != null) {
+                connection.allowPause(pause);
+            }
         }
         long patience = reset ? AbuseGuard.PATIENT_NANOS : AbandonedStreams.PATIENT_NANOS;
         if (!stream.isHeadersSent() && now() - begunNanos < patience) {

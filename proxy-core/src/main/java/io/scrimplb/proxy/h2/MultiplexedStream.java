@@ -7,6 +7,7 @@ import io.scrimplb.proxy.exchange.ClientPeer;
 import io.scrimplb.proxy.exchange.ClientStream;
 import io.scrimplb.proxy.exchange.Exchange;
 import io.scrimplb.proxy.exchange.ExchangeRecord;
+import io.scrimplb.proxy.exchange.PauseAllowance;
 import io.scrimplb.proxy.exchange.RequestFacts;
 import io.scrimplb.proxy.http.HeaderEdits;
 import io.scrimplb.proxy.http.LocalReply;
@@ -55,6 +56,9 @@ public abstract class MultiplexedStream implements ClientStream {
     protected @Nullable Exchange exchange;
 
     protected boolean grpc;
+
+    /** Null unless the response is a download that the client may pause. */
+    protected @Nullable PauseAllowance pause;
 
     private final Connection connection;
     private final boolean http3;
@@ -133,6 +137,16 @@ public abstract class MultiplexedStream implements ClientStream {
     // ---- The response
 
     @Override
+    public void allowPause(PauseAllowance allowance) {
+        pause = allowance;
+    }
+
+    /** Returns whether the response may stay unread although the idle timeout has expired. */
+    final boolean mayStayPaused(long pausedNanos) {
+        return pause != null && pause.permits(this, pausedNanos);
+    }
+
+    @Override
     public void responseHead(ResponseHead head, RequestFacts facts, MessageBody body, boolean mayPersist) {
         connection.answered();
         body.contentOf(head, facts.isHead);
@@ -172,7 +186,8 @@ public abstract class MultiplexedStream implements ClientStream {
             rate.restart();
         }
         Snapshot.Deadlines deadlines = snapshot().deadlines();
-        return finish.still(pendingMark(), nowNanos) > deadlines.clientIdle()
+        long pausedNanos = finish.still(pendingMark(), nowNanos);
+        return (pausedNanos > deadlines.clientIdle() && !mayStayPaused(pausedNanos))
                 || (deadlines.minBytesPerSecond() > 0
                         && rate.isTooSlow(
                                 bytesTaken(), deadlines.minBytesPerSecond(), deadlines.rateGrace(), nowNanos));

@@ -38,6 +38,9 @@ public final class BlockedWorkerDetector {
     /** The time allowed for a worker to notice that its connection was closed and to accept the next connection. */
     private static final long ACCEPT_NANOS = 15_000_000L;
 
+    /** A request that waits this long without being overtaken is probably queued for a worker. */
+    private static final long QUEUED_NANOS = 2_000_000_000L;
+
     // Keep-alive is suspended whenever an idle connection seems to have blocked the endpoint. Successive suspensions
     // last for 0, 16, 256 and finally 4,096 responses.
     private static final int PENALTY_FACTOR = 16;
@@ -63,6 +66,10 @@ public final class BlockedWorkerDetector {
     private volatile long suspectedNanos;
     private volatile long conclusiveNanos;
     private volatile long newConnectionServedNanos;
+    private volatile long allBusyNanos;
+
+    /** When the newest answered request was sent, to within {@link #WAIT_NANOS}. */
+    private volatile long answeredRequestNanos = System.nanoTime();
 
     /** The time of the last slow response or unsuccessful test. Both suggest that the endpoint is simply slow. */
     private volatile long slownessSeenNanos;
@@ -96,8 +103,23 @@ public final class BlockedWorkerDetector {
         }
     }
 
+    /** Records that a complete request, which was sent at {@code askedNanos}, is still waiting for its response. */
+    public void requestWaits(long askedNanos, long nowNanos) {
+        if (nowNanos - askedNanos >= QUEUED_NANOS && answeredRequestNanos - askedNanos < WAIT_NANOS) {
+            allBusyNanos = nowNanos;
+        }
+    }
+
+    /** Returns whether a request seems to be queued for a worker, because no later request has been answered either. */
+    public boolean areAllBusy(long nowNanos) {
+        return allBusyNanos != 0 && nowNanos - allBusyNanos < QUEUED_NANOS;
+    }
+
     /** Records the arrival of the response to a request that was sent at {@code askedNanos}. */
     public void responded(long askedNanos, long nowNanos) {
+        if (askedNanos - answeredRequestNanos > WAIT_NANOS) {
+            answeredRequestNanos = askedNanos;
+        }
         if (concurrent) {
             return;
         }

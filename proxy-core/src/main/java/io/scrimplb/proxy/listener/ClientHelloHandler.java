@@ -239,7 +239,7 @@ final class ClientHelloHandler extends SweepableHandler {
         listener.counters().sent(loop.index(), reply.length);
         open.write(Unpooled.wrappedBuffer(reply));
         LingeringClose.of(
-                loop, open, true, resources.context().snapshot().deadlines().clientIdle());
+                loop, open, true, resources.context().snapshot().deadlines().clientIdle(), null);
     }
 
     private void count(HandshakeResult result) {

@@ -4,12 +4,19 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelFutureListener;
 import io.scrimplb.proxy.routing.ListenerHandle;
 import io.scrimplb.proxy.transport.ClientAddresses;
+import io.scrimplb.proxy.transport.FileLimit;
 import io.scrimplb.proxy.transport.Loop;
 import java.net.InetAddress;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /** Limits the number of client connections across all listeners, both in total and per client. Thread-safe. */
 public final class ClientLimit {
+    /** The fraction of the possible connections above which paused downloads must make room. */
+    private static final double SHORTAGE_FROM = 0.75;
+
+    /** A busy connection needs a descriptor for the client, and another for the endpoint or file. */
+    private static final int FILES_PER_CONNECTION = 2;
+
     private final AtomicInteger open = new AtomicInteger();
     private final ConnectionsByClient byClient = new ConnectionsByClient();
 
@@ -21,7 +28,11 @@ public final class ClientLimit {
      * @return whether the connection was admitted
      */
     boolean enter(Channel channel, int limit, Loop loop, ListenerHandle listener) {
-        if (open.incrementAndGet() > limit) {
+        int count = open.incrementAndGet();
+        if (count > SHORTAGE_FROM * Math.min(limit, FileLimit.OPEN_FILES / FILES_PER_CONNECTION)) {
+            loop.memory().budget().reportConnectionShortage(loop.now());
+        }
+        if (count > limit) {
             open.decrementAndGet();
             return false;
         }

@@ -7,7 +7,7 @@ import java.time.Duration;
  *
  * @param clientHeader the time allowed for receiving a request head, counted from its first byte. Expiry causes a 408
  * @param clientIdle how long a client may be idle or make no progress. Reading less than one socket buffer does not
- *     count as progress
+ *     count as progress. A download may pause for up to {@code tunnelIdle} while there are resources to spare
  * @param connect the time allowed for connecting to an endpoint. On expiry, the next endpoint is tried
  * @param firstByte the time allowed between the end of the request and the start of the response. Expiry causes a 504
  * @param tunnelIdle the idle timeout for WebSockets, TCP sessions and response bodies

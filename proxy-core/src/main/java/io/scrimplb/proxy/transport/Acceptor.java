@@ -178,6 +178,7 @@ final class Acceptor extends ChannelInboundHandlerAdapter {
             channel.config().setAutoRead(false);
         }
         long now = System.nanoTime();
+        own.memory().budget().reportConnectionShortage(now);
         if (now - loggedNanos >= LOG_INTERVAL_NANOS) {
             loggedNanos = now;
             log.warn(

@@ -126,7 +126,8 @@ public final class ByteRelay implements Sweepable {
      * Creates a relay, which stays inactive until {@link #start} is called. From now on, no other handler may read from
      * the two channels.
      *
-     * @param idleNanos the longest allowed time without data in either direction
+     * @param idleNanos the longest allowed time without data in either direction, or {@link Long#MAX_VALUE} if the
+     *     client is a load balancer that enforces its own timeouts
      */
     public ByteRelay(Loop loop, Channel client, Channel endpoint, long idleNanos, Events events) {
         this.loop = loop;
@@ -215,7 +216,10 @@ public final class ByteRelay implements Sweepable {
             endpointSide.sweep();
             // After a peer has half-closed, the kernel no longer reports its resets. The peer could vanish unnoticed,
             // so use a shorter idle timeout.
-            long allowed = openInputs < 2 ? Math.min(idleNanos, HALF_CLOSED_NANOS) : idleNanos;
+            // The exception is a relay that leaves timeouts to a load balancer which is still connected: the
+            // application may have closed its side while the end of its response waits for a paused client.
+            boolean supervised = idleNanos == Long.MAX_VALUE && clientSide.isInputOpen();
+            long allowed = openInputs < 2 && !supervised ? Math.min(idleNanos, HALF_CLOSED_NANOS) : idleNanos;
             if (watch.still(0, nowNanos) > allowed) {
                 end(Ending.IDLE);
             }

@@ -43,6 +43,12 @@ public enum HostSilence {
     /** How long to wait for the last retransmission to be acknowledged. */
     private static final int ANSWER_MILLIS = 500;
 
+    /** The number of unanswered probes after which a paused client is gone. Window probes are up to 2 minutes apart. */
+    private static final int LOST_CLIENT_PROBES = 3;
+
+    /** A paused client survives a network outage that is shorter than this. */
+    private static final int CLIENT_OUTAGE_MILLIS = 45_000;
+
     /**
      * Queries the kernel about a connection, which takes at least two system calls. The first call enables keepalive
      * probes. Must be called on the connection's event loop.
@@ -57,6 +63,26 @@ public enum HostSilence {
             return NONE;
         } catch (ChannelException justClosed) {
             return SHORT;
+        }
+    }
+
+    /**
+     * Returns whether the host of a client that has paused a download has stopped answering. The first call enables
+     * keepalive, because the kernel sends no other probes while only HTTP/2 flow control holds the response back. QUIC
+     * has its own idle timeout. Must be called on the connection's event loop.
+     */
+    public static boolean isPausedClientGone(Channel connection) {
+        TcpKeepAlive.USUAL.enable(connection);
+        if (!(connection instanceof EpollSocketChannel socket)) {
+            return false;
+        }
+        try {
+            EpollTcpInfo info = socket.tcpInfo();
+            boolean dataIsLost =
+                    info.lastAckRecv() > info.lastDataSent() && of(0, info.retransmits(), info.lastDataSent()) == GONE;
+            return info.lastAckRecv() >= CLIENT_OUTAGE_MILLIS && (dataIsLost || info.probes() >= LOST_CLIENT_PROBES);
+        } catch (ChannelException justClosed) {
+            return true;
         }
     }
 

@@ -9,6 +9,8 @@ import io.netty.channel.ChannelOutboundBuffer;
 import io.netty.channel.socket.DuplexChannel;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.ReferenceCountUtil;
+import java.util.function.LongPredicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Closes a connection after its last response has been written.
@@ -30,15 +32,18 @@ public final class LingeringClose extends SweepableHandler {
     private final Channel channel;
     private final boolean lingers;
     private final long stallNanos;
+    private final @Nullable LongPredicate mayPause;
     private boolean flushed;
     private long flushedNanos;
     private final StallTimer watch = new StallTimer();
 
-    private LingeringClose(Loop loop, Channel channel, boolean lingers, long stallNanos) {
+    private LingeringClose(
+            Loop loop, Channel channel, boolean lingers, long stallNanos, @Nullable LongPredicate mayPause) {
         this.loop = loop;
         this.channel = channel;
         this.lingers = lingers;
         this.stallNanos = stallNanos;
+        this.mayPause = mayPause;
     }
 
     /**
@@ -46,9 +51,11 @@ public final class LingeringClose extends SweepableHandler {
      *
      * @param lingers whether the client may still be sending
      * @param stallNanos how long to wait for a client that is not reading
+     * @param mayPause decides whether to wait even longer, given the nanoseconds waited so far; null to never do so
      */
-    public static void of(Loop loop, Channel channel, boolean lingers, long stallNanos) {
-        LingeringClose closing = new LingeringClose(loop, channel, lingers, stallNanos);
+    public static void of(
+            Loop loop, Channel channel, boolean lingers, long stallNanos, @Nullable LongPredicate mayPause) {
+        LingeringClose closing = new LingeringClose(loop, channel, lingers, stallNanos, mayPause);
         closing.watch.restart(System.nanoTime());
         channel.pipeline().addLast(closing);
         loop.addToSweep(closing);
@@ -186,13 +193,17 @@ public final class LingeringClose extends SweepableHandler {
     @Override
     public void sweep(long nowNanos) {
         long still = watch.still(pendingMark(channel), nowNanos);
-        if (!flushed && still > stallNanos) {
+        if (!flushed && isOverdue(still)) {
             reset(channel);
         } else if (flushed
                 && (still > SILENCE_NANOS || nowNanos - flushedNanos > SENDING_NANOS)
-                && (nowNanos - flushedNanos > stallNanos || !waitsInKernel(channel))) {
+                && (!waitsInKernel(channel) || isOverdue(nowNanos - flushedNanos))) {
             channel.close();
         }
+    }
+
+    private boolean isOverdue(long waitedNanos) {
+        return waitedNanos > stallNanos && (mayPause == null || !mayPause.test(waitedNanos));
     }
 
     @Override

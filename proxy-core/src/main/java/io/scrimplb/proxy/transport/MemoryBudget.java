@@ -66,6 +66,9 @@ public final class MemoryBudget {
     /** Bits of the hash that selects a counter in {@link #pacedRequests}. */
     private static final int COUNTER_BITS = 10;
 
+    /** How long a reported shortage of connections lasts. This gives every event loop time to react. */
+    private static final long SHORTAGE_NANOS = 2_000_000_000L;
+
     private final long heapBytes;
     private final long bufferBytes;
     private final long kernelBytes;
@@ -87,6 +90,7 @@ public final class MemoryBudget {
     private final int loops;
     private volatile long reservedHeapBytes;
     private volatile long banBytes;
+    private volatile long shortageEndNanos = System.nanoTime();
 
     /**
      * Creates a budget based on this JVM's memory limits. Buffered data may use 5/8 of the direct memory. The rest is
@@ -231,6 +235,15 @@ public final class MemoryBudget {
     /** Adjusts the usage of an area and returns the new total. */
     long add(Area area, long bytes) {
         return used[area.ordinal()].addAndGet(bytes);
+    }
+
+    /** Records that connections or file descriptors are running out, which ends all {@link LongPauses}. */
+    public void reportConnectionShortage(long nowNanos) {
+        shortageEndNanos = nowNanos + SHORTAGE_NANOS;
+    }
+
+    boolean lacksConnections(long nowNanos) {
+        return nowNanos - shortageEndNanos < 0;
     }
 
     void countEviction() {

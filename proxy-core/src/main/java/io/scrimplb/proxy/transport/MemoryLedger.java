@@ -13,6 +13,7 @@ import java.util.Queue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -87,6 +88,10 @@ public final class MemoryLedger {
     /** The total size of unpooled direct buffers that triggers this loop's next memory audit. */
     private long maxAllocatedBytes;
 
+    /** Null while no download on this loop is in a long pause. */
+    private volatile @Nullable LongPauses longPauses;
+
+    private long sweeps;
     private boolean scarce;
     private boolean auditing;
     private int audits;
@@ -205,7 +210,7 @@ public final class MemoryLedger {
      * any client is restricted.
      */
     boolean isAtRest() {
-        return !scarce && throttled.isEmpty() && shares.isAtRest();
+        return !scarce && throttled.isEmpty() && shares.isAtRest() && longPauses == null;
     }
 
     /** Returns whether buffer memory is scarce. If so, buffer as little data as possible for each new slow client. */
@@ -222,8 +227,36 @@ public final class MemoryLedger {
      * memory and enforces the overall budget.
      */
     void sweep(long nowNanos) {
+        sweeps++;
+        LongPauses pauses = longPauses;
+        if (pauses != null && !pauses.endSweep()) {
+            longPauses = null;
+        }
         shares.enforce(nowNanos);
         audit(nowNanos);
+    }
+
+    /** Returns the number of completed sweeps. */
+    public long sweeps() {
+        return sweeps;
+    }
+
+    /**
+     * Returns whether there is room for a download of a {@linkplain ClientAddresses#clientKey client} to stay paused
+     * beyond the idle timeout. Call this once per sweep for each such download.
+     */
+    public boolean admitLongPause(long client, long nowNanos) {
+        LongPauses pauses = longPauses;
+        if (pauses == null) {
+            pauses = new LongPauses(budget);
+            longPauses = pauses;
+        }
+        return pauses.admit(client, nowNanos);
+    }
+
+    @Nullable
+    LongPauses longPauses() {
+        return longPauses;
     }
 
     /** Recounts the memory in use, and evicts connections if it exceeds the budget. */

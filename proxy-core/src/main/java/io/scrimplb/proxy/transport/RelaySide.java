@@ -191,6 +191,10 @@ final class RelaySide extends ChannelInboundHandlerAdapter {
         }
     }
 
+    boolean isInputOpen() {
+        return inputOpen;
+    }
+
     private void inputEnded() {
         if (!inputOpen || relay.ended()) {
             return;

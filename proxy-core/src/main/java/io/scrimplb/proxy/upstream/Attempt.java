@@ -5,6 +5,7 @@ import io.scrimplb.proxy.balance.Pick;
 import io.scrimplb.proxy.balance.RequestView;
 import io.scrimplb.proxy.endpoint.Endpoint;
 import io.scrimplb.proxy.endpoint.EndpointKey;
+import io.scrimplb.proxy.endpoint.EndpointState;
 import io.scrimplb.proxy.health.BlockedWorkerDetector;
 import io.scrimplb.proxy.health.Liveness;
 import io.scrimplb.proxy.health.Outcome;
@@ -393,8 +394,31 @@ public final class Attempt {
             awaitWorker(current);
         }
         if (current != null && upstream != null && complete) {
+            current.state().blockedWorker().requestWaits(askedNanos, loop.now());
             trials.waiting(upstream, current, waitedNanos, loop.now());
         }
+    }
+
+    /**
+     * Returns whether a download in a long pause must end for the sake of its endpoint. It must not delay a drain or a
+     * replacement. Nor may it occupy a worker that other requests seem to need, unless the application has set its own
+     * limit for pauses.
+     */
+    public boolean mustFreeEndpoint() {
+        if (current == null || upstream == null) {
+            return false;
+        }
+        EndpointState state = current.state();
+        if (state.retired() || state.health().isExcluded()) {
+            return true;
+        }
+        // A child load balancer protects the workers of its own endpoints.
+        if (current.isChild() || upstream.health().timeouts().tunnelIdle().isPresent()) {
+            return false;
+        }
+        return !current.fit()
+                || state.inFlight() >= pick.capacity(current)
+                || state.blockedWorker().areAllBusy(loop.now());
     }
 
     private void awaitWorker(Endpoint endpoint) {

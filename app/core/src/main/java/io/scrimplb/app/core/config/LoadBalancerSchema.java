@@ -158,7 +158,7 @@ final class LoadBalancerSchema {
                     Key.of(
                                     "client-idle",
                                     TimeoutSchema.TIMEOUT,
-                                    "Time that a client connection may be idle between requests, or make no progress within one.")
+                                    "Time that a client connection may be idle between requests, or make no progress within one. A download may pause for up to tunnel-idle while there are resources to spare.")
                             .defaultsTo("60s"),
                     Key.of(
                                     "data-rate-grace",

@@ -32,7 +32,7 @@ final class TimeoutSchema {
                     "tunnel-idle",
                     LONG_TIMEOUT,
                     "Time that a WebSocket or TCP connection may be idle in both directions, or that an application"
-                            + " may pause within a response. For a UDP application, this is the idle time of a [flow](../how-to/udp.md#flows).")
+                            + " may pause within a response. A client may also [pause a download](../how-to/applications.md#paused-downloads) for this long. For a UDP application, this is the idle time of a [flow](../how-to/udp.md#flows).")
             .defaultsTo("1h");
     static final Key<Duration> TENANT_MAXIMUM = Key.of(
                     "tenant-maximum",
