@@ -1,5 +1,7 @@
 package io.scrimplb.proxy;
 
+import io.scrimplb.proxy.spec.LocalEndpoint;
+import java.util.Optional;
 import io.scrimplb.proxy.balance.EndpointTokens;
 import io.scrimplb.proxy.check.CheckTarget;
 import io.scrimplb.proxy.endpoint.Endpoint;
@@ -95,7 +97,7 @@ final class CompiledSpec {
 
     /** Returns an empty compiled spec. Specs derived from it sign sticky cookies with a publicly known default key. */
     static CompiledSpec empty(int loops, TlsContextFactory tlsContexts) {
-        return empty(loops, tlsContexts, EndpointTokens.OPEN, List.of());
+        return empty(loops, tlsContexts, EndpointTokens.OPEN, List.of(), address -> Optional.empty());
     }
 
     /**
@@ -105,12 +107,12 @@ final class CompiledSpec {
      * @param firstFilters filters applied to every request before all other filters
      */
     static CompiledSpec empty(
-            int loops, TlsContextFactory tlsContexts, EndpointTokens tokens, List<RequestFilter> firstFilters) {
+            int loops, TlsContextFactory tlsContexts, EndpointTokens tokens, List<RequestFilter> firstFilters, LocalEndpoint.Finder local) {
         return new CompiledSpec(
                 loops,
                 firstFilters,
                 ProxySpec.empty(),
-                CompiledUpstreams.none(loops, tlsContexts, tokens),
+                CompiledUpstreams.none(loops, tlsContexts, tokens, local),
                 List.of(),
                 CompiledRoutes.none(loops),
                 CompiledRoutes.noPassthroughs(loops),

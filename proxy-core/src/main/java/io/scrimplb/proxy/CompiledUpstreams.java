@@ -1,5 +1,7 @@
 package io.scrimplb.proxy;
 
+import io.scrimplb.proxy.spec.LocalEndpoint;
+import java.util.Optional;
 import io.scrimplb.proxy.balance.EndpointTokens;
 import io.scrimplb.proxy.check.CheckTarget;
 import io.scrimplb.proxy.endpoint.Endpoint;
@@ -77,7 +79,11 @@ final class CompiledUpstreams {
     }
 
     static CompiledUpstreams none(int loops, TlsContextFactory tlsContexts, EndpointTokens tokens) {
-        UpstreamCompiler compiler = new UpstreamCompiler(loops, tlsContexts, tokens, new ClientRates());
+return none(loops, tlsContexts, tokens, address -> Optional.empty());
+}
+
+static CompiledUpstreams none(int loops, TlsContextFactory tlsContexts, EndpointTokens tokens, LocalEndpoint.Finder local) {
+        UpstreamCompiler compiler = new UpstreamCompiler(loops, tlsContexts, tokens, new ClientRates(), local);
         return new CompiledUpstreams(compiler, Map.of(), Map.of(), Map.of(), List.of(), Set.of(), List.of(), null);
     }
 

@@ -1,5 +1,6 @@
 package io.scrimplb.proxy;
 
+import io.scrimplb.proxy.spec.LocalEndpoint;
 import io.scrimplb.proxy.balance.EndpointTokens;
 import io.scrimplb.proxy.check.CheckChange;
 import io.scrimplb.proxy.check.CheckResult;
@@ -13,7 +14,6 @@ import io.scrimplb.proxy.tls.TlsLibrary;
 import io.scrimplb.proxy.transport.EventLoops;
 import io.scrimplb.proxy.transport.Loop;
 import io.scrimplb.proxy.transport.SocketApi;
-import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.function.Consumer;
 
@@ -64,10 +64,9 @@ public final class LocalHealthChecks implements AutoCloseable {
         });
     }
 
-    /** Returns whether one of these health checks opened the TCP connection between the given addresses. */
-    public boolean hasDialled(InetSocketAddress from, InetSocketAddress to) {
-        return loops.dialer().hasDialled(from, to);
-    }
+/** Adds a source of endpoints that are reached without TCP. Call it before any of them is used. */
+public void addLocalEndpoints(LocalEndpoint.Finder finder) { loops.dialer().addLocalEndpoints(finder); }
+
 
     @Override
     public void close() {

@@ -1,5 +1,6 @@
 package io.scrimplb.proxy;
 
+import io.scrimplb.proxy.spec.LocalEndpoint;
 import io.scrimplb.proxy.check.HealthChecks;
 import io.scrimplb.proxy.endpoint.Endpoint;
 import io.scrimplb.proxy.explain.Explainer;
@@ -92,7 +93,7 @@ public final class ProxyEngine implements ProxyServer {
         loops = EventLoops.start(options.socketApis(), options.eventLoops());
         loops.dialer().use(tunnels);
         tls = new TlsContextFactory(options.tlsLibraries());
-        compiled = CompiledSpec.empty(options.eventLoops(), tls, options.tokens(), options.filters());
+        compiled = CompiledSpec.empty(options.eventLoops(), tls, options.tokens(), options.filters(), loops.dialer());
         current = new AtomicReference<>(compiled.snapshot(Map.of(), ProxyTrust.NONE, Map.of()));
         context = new ProxyContext(current::get, options.accessLog(), options.eventLoops(), options.drainPatience());
         listeners = new Listeners(loops, context, clients);
@@ -308,13 +309,9 @@ public final class ProxyEngine implements ProxyServer {
         return compiled.rates();
     }
 
-    /**
-     * Returns whether this proxy opened the given connection. See {@link
-     * io.scrimplb.proxy.transport.Dialer#hasDialled}.
-     */
-    public boolean hasDialled(InetSocketAddress from, InetSocketAddress to) {
-        return loops.dialer().hasDialled(from, to);
-    }
+/** Adds a source of endpoints that are reached without TCP. Call it before any of them is used. */
+public void addLocalEndpoints(LocalEndpoint.Finder finder) { loops.dialer().addLocalEndpoints(finder); }
+
 
     /**
      * Returns the endpoints that the proxy refuses to connect to, grouped by application. Addresses are formatted as in

@@ -1,5 +1,6 @@
 package io.scrimplb.proxy;
 
+import io.scrimplb.proxy.spec.LocalEndpoint;
 import io.scrimplb.proxy.balance.Balancer;
 import io.scrimplb.proxy.balance.EndpointTokens;
 import io.scrimplb.proxy.compress.Compressors;
@@ -52,13 +53,15 @@ final class UpstreamCompiler {
     private final TlsContextFactory tlsContexts;
     private final EndpointTokens tokens;
     private final ClientRates rates;
+private final LocalEndpoint.Finder local;
 
     /**
      * @param loops the number of event loops
      * @param tokens generates the endpoint tokens for sticky cookies
      * @param rates the table shared by all rate limits
      */
-    UpstreamCompiler(int loops, TlsContextFactory tlsContexts, EndpointTokens tokens, ClientRates rates) {
+    UpstreamCompiler(int loops, TlsContextFactory tlsContexts, EndpointTokens tokens, ClientRates rates, LocalEndpoint.Finder local) {
+this.local = local;
         this.loops = loops;
         this.tlsContexts = tlsContexts;
         this.tokens = tokens;
@@ -116,8 +119,10 @@ final class UpstreamCompiler {
             Endpoint old = known.get(key);
             EndpointState state = old == null ? null : old.state();
             if (state == null) {
-                state = new EndpointState(counters.computeIfAbsent(
-                        Endpoint.label(spec.address()), label -> new EndpointCounters(name, label, loops)));
+                // An application that merely names the address of a directory must not reach that directory.
+LocalEndpoint own = spec.content().isPresent() ? local.find(spec.address()).orElse(null) : null;
+state = new EndpointState(counters.computeIfAbsent(
+                        Endpoint.label(spec.address()), label -> new EndpointCounters(name, label, loops)), own);
                 state.slowStart(slowStart);
             } else if (state.health().has(EndpointFact.DISABLED) && spec.state() != AdminState.DISABLED) {
                 // The endpoint is being enabled again. Ramp up its traffic slowly, because the application was probably

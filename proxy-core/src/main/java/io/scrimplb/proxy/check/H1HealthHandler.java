@@ -14,7 +14,7 @@ final class H1HealthHandler extends ChannelInboundHandlerAdapter {
     private static final int MAX_HEAD_BYTES = 64 * 1024;
 
     /** The connection is closed if the response body exceeds this size. */
-    private static final long MAX_BODY_BYTES = 1024 * 1024;
+    static final long MAX_BODY_BYTES = 1024 * 1024;
 
     private final HealthRequest check;
     private final byte[] request;

@@ -1,5 +1,11 @@
 package io.scrimplb.proxy.check;
 
+import io.netty.channel.ChannelFuture;
+import io.scrimplb.proxy.spec.LimitSpec;
+import io.scrimplb.proxy.filter.ParsedRequest;
+import io.scrimplb.proxy.http.RequestHead;
+import io.scrimplb.proxy.filter.Responder;
+import io.scrimplb.proxy.transport.SocketApi;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
@@ -48,6 +54,7 @@ public final class HealthRequest {
     private @Nullable Future<?> deadline;
     private @Nullable Future<?> waiting;
     private @Nullable Channel channel;
+private @Nullable HealthCall call;
 
     /**
      * Prepares a health check without starting it.
@@ -70,7 +77,11 @@ public final class HealthRequest {
             report(CheckResult.UNKNOWN);
             return;
         }
-        ChannelHandler handler = new ConnectedHandler();
+        if (loops.dialer().find(endpoint.address()).orElse(null) instanceof Responder responder) {
+ask(responder, loops.api());
+return;
+}
+ChannelHandler handler = new ConnectedHandler();
         if (connection.protocol() == EndpointProtocol.HTTPS) {
             EndpointTls tls = target.upstream().tls();
             if (tls == null) {
@@ -91,10 +102,38 @@ public final class HealthRequest {
         if (connection.proxyProtocol() != ProxyProtocol.NONE) {
             handler = Dialer.afterHeader(this::proxyHeader, handler);
         }
-        channel = loops.dialer()
-                .connect(loop, new Dial(endpoint.address(), timeout, null), handler, this::connectFailed)
-                .channel();
-    }
+        ChannelFuture connecting = loops.dialer().connect(loop, new Dial(endpoint.address(), timeout, null), handler, this::connectFailed);
+channel = connecting == null ? null : connecting.channel();
+}
+
+private void ask(Responder responder, SocketApi api) {
+InetAddress client = InetAddress.getLoopbackAddress();
+byte[] bytes = requestHeadOrEnd(client);
+if (bytes != null) {
+RequestHead head = new RequestHead();
+head.parse(bytes, bytes.length, new LimitSpec(bytes.length, Integer.MAX_VALUE, 1));
+deadline = loop.executor().schedule(this::late, target.check().timeout().toNanos(), TimeUnit.NANOSECONDS);
+call = new HealthCall(this, ParsedRequest.copyOf(head, client, site().secure()), loop.executor(), api);
+call.onClose(this::end);
+call.start(responder);
+}
+}
+
+/** Returns the request to send. If there is none, reports the result, ends the check and returns null. */
+private byte @Nullable [] requestHeadOrEnd(InetAddress client) {
+String path = target.check().path().orElse(null);
+if (path == null || target.upstream().connection().protocol() == EndpointProtocol.RAW) {
+report(CheckResult.PASSED);
+end();
+return null;
+}
+byte[] head = RequestWriter.healthCheck(path, host(), site(), client, target.filters(), target.check().host().isPresent());
+if (head == null) {
+failed("the path or the host is not valid");
+end();
+}
+return head;
+}
 
     /**
      * Builds the PROXY protocol header for a health check. A check has no real client, but servers such as gunicorn
@@ -175,6 +214,7 @@ public final class HealthRequest {
     }
 
     private void end() {
+if (call != null) { call.end(); }
         if (waiting != null) {
             waiting.cancel(false);
         }
@@ -206,26 +246,16 @@ public final class HealthRequest {
         @Override
         public void channelActive(ChannelHandlerContext ctx) {
             channel = ctx.channel();
-            EndpointProtocol protocol = target.upstream().connection().protocol();
-            String path = target.check().path().orElse(null);
-            if (path == null || protocol == EndpointProtocol.RAW) {
-                report(CheckResult.PASSED);
-                end();
-                return;
-            }
-            byte[] head = RequestWriter.healthCheck(
-                    path,
-                    host(),
-                    site(),
-                    ownAddress(ctx.channel()).getAddress(),
-                    target.filters(),
-                    target.check().host().isPresent());
-            if (head == null) {
-                failed("the path or the host is not valid");
-                end();
-                return;
-            }
-            SslHandler ssl = ctx.pipeline().get(SslHandler.class);
+if (reported) {
+// The check ended while its Unix socket was being connected.
+end();
+return;
+}
+byte[] head = requestHeadOrEnd(ownAddress(ctx.channel()).getAddress());
+if (head == null) { return; }
+EndpointProtocol protocol = target.upstream().connection().protocol();
+String path = target.check().path().orElseThrow();
+SslHandler ssl = ctx.pipeline().get(SslHandler.class);
             boolean http2 = protocol == EndpointProtocol.H2C
                     || (ssl != null && ApplicationProtocolNames.HTTP_2.equals(ssl.applicationProtocol()));
             ctx.pipeline()

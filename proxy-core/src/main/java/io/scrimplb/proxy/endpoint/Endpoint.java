@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.endpoint;
 
+import io.scrimplb.proxy.spec.LocalEndpoint;
 import io.scrimplb.proxy.spec.ChildSpec;
 import io.scrimplb.proxy.spec.LocalContent;
 import io.scrimplb.proxy.spec.TunnelAddress;
@@ -127,6 +128,8 @@ public final class Endpoint {
      * is labelled with its member's name instead.
      */
     public String shown() {
+LocalEndpoint local = state.local();
+if (local != null) { return local.label(); }
         return TunnelAddress.is(address().getAddress())
                 ? key.member()
                         + (name.isEmpty()

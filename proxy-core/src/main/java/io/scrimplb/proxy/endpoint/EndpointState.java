@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.endpoint;
 
+import io.scrimplb.proxy.spec.LocalEndpoint;
 import io.scrimplb.proxy.health.BlockedWorkerDetector;
 import io.scrimplb.proxy.health.ConnectAttemptDelay;
 import io.scrimplb.proxy.health.EndpointHealth;
@@ -53,9 +54,17 @@ public final class EndpointState {
     private volatile boolean retired;
     private volatile @Nullable SlowStart slowStart;
 
-    public EndpointState(EndpointCounters counters) {
-        this.counters = counters;
-    }
+    private final @Nullable LocalEndpoint local;
+
+public EndpointState(EndpointCounters counters) { this(counters, null); }
+
+public EndpointState(EndpointCounters counters, @Nullable LocalEndpoint local) {
+this.counters = counters;
+this.local = local;
+}
+
+/** Returns the responder or Unix socket of an endpoint that is reached without TCP, and null otherwise. */
+public @Nullable LocalEndpoint local() { return local; }
 
     public EndpointCounters counters() {
         return counters;

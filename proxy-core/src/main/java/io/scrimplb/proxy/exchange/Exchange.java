@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.exchange;
 
+import io.scrimplb.proxy.http.ForwardedClient;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
@@ -138,13 +139,38 @@ public final class Exchange {
         progress.begin(now());
         accounting.begin(from, head, facts, startNanos, proxies());
         boolean mayStart = ticket.begin(from.pacer());
+if (isFromLoadBalancer()) {
+respondUnchanged(head, in);
+return;
+}
         dispatch(filtersFor(head).begin(mayStart), head, in);
         if (!mayStart) {
             ticket.enqueue();
         }
     }
 
-    private void useLatestSnapshot() {
+    /** Returns whether a load balancer has already routed and filtered this request, and enforces its timeouts. */
+private boolean isFromLoadBalancer() { return client().listener().responder() != null; }
+
+private void respondUnchanged(RequestHead head, ByteBuf in) {
+request.begin(head, false);
+request.headBuffer().clear();
+head.copyTo(request.headBuffer());
+try { request.put(in, client().alloc()); } catch (MalformedBodyException e) {
+reply(e.reply());
+return;
+}
+sendTo(Objects.requireNonNull(client().listener().responder()));
+}
+
+private void sendTo(Responder responder) {
+facts.responder = responder;
+endpointBytes = 0;
+send(Objects.requireNonNull(pool.responders).apply(this));
+charge();
+}
+
+private void useLatestSnapshot() {
         snapshot = resources.context().snapshot();
         trusted = client().peer().trusted(snapshot().trusted(client().listener()));
     }
@@ -276,8 +302,7 @@ public final class Exchange {
             return;
         }
         if (responder != null) {
-            send(Objects.requireNonNull(pool.responders).apply(this));
-            charge();
+sendTo(responder);
             return;
         }
         boolean encrypted = upstream.connection().protocol() == EndpointProtocol.HTTPS;
@@ -382,8 +407,8 @@ public final class Exchange {
 
     /** Returns a copy of the request head, together with the client's address and whether the client uses TLS. */
     RequestInfo describe(RequestHead head) {
-        return ParsedRequest.copyOf(
-                head, accounting.clientAddress(), client().peer().secure());
+        boolean secure = isFromLoadBalancer() ? ForwardedClient.cameByHttps(head) : client().peer().secure();
+return ParsedRequest.copyOf(head, accounting.clientAddress(), secure);
     }
 
     // ---- Finding an endpoint
@@ -430,7 +455,12 @@ public final class Exchange {
             reply(LocalReply.of(DestinationCheck.ANSWER_STATUS));
             return;
         }
-        EndpointStream idle =
+        if (chosen.state().local() instanceof Responder responder) {
+search.reused(chosen);
+sendTo(responder);
+return;
+}
+EndpointStream idle =
                 search.needsNewConnection() ? null : connector().reuse(chosen, this, search.maxIdleNanos());
         if (idle == null) {
             connect(chosen);
@@ -764,6 +794,7 @@ public final class Exchange {
     /** Checks the deadlines. Called at every sweep of the event loop. */
     public void sweep(long nowNanos) {
         accounting.lasts();
+if (isFromLoadBalancer()) { return; }
         Exchange asking = runningSubrequest();
         if (asking != null && asking.client instanceof SubrequestStream question) {
             LocalReply exceeded = question.exceededLimit(nowNanos);

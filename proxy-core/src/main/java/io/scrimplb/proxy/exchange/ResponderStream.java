@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.exchange;
 
+import io.scrimplb.proxy.endpoint.Endpoint;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.EventLoop;
@@ -48,6 +49,14 @@ public final class ResponderStream implements EndpointStream {
     private final ExchangeResources resources;
     private final SocketApi socketApi;
     private final Responder responder;
+
+/** The endpoint that the responder stands for, or null if a filter or a listener has chosen the responder. */
+private final @Nullable Endpoint endpoint;
+
+/** Removes the chunked encoding of a body that was prepared for an HTTP/1.1 endpoint; otherwise null. */
+private @Nullable MessageBody chunks;
+
+
     private final RequestInfo info;
     private final long infoBytes;
     private final MessageBody response = new MessageBody();
@@ -87,6 +96,11 @@ public final class ResponderStream implements EndpointStream {
         info = exchange.describe(head);
         infoBytes = 2L * length + (long) HEADER_FOOTPRINT * head.lines.count;
         continueDue = head.expectsContinue;
+endpoint = exchange.search().attempt().endpoint();
+if (head.lines.chunked && !request.unframed()) {
+chunks = new MessageBody();
+chunks.chunked(false, false, false);
+}
     }
 
     private void turn(Runnable task) {
@@ -168,7 +182,7 @@ public final class ResponderStream implements EndpointStream {
         body(
                 Unpooled.wrappedBuffer(first.array(), request.headLength(), first.length() - request.headLength()),
                 request.done());
-        request.drop();
+        if (endpoint == null) { request.drop(); }
         Responder.Call call = new ResponderCall();
         call.execute(() -> {
             if (exchange != null) {
@@ -178,7 +192,8 @@ public final class ResponderStream implements EndpointStream {
     }
 
     @Override
-    public void body(ByteBuf part, boolean last) {
+    public void body(ByteBuf received, boolean last) {
+ByteBuf part = chunks == null ? received : decode(chunks, received);
         try {
             if (part.isReadable()) {
                 if (unread.capacity() == 0) {
@@ -193,7 +208,13 @@ public final class ResponderStream implements EndpointStream {
         settle();
     }
 
-    @Override
+    private static ByteBuf decode(MessageBody chunks, ByteBuf encoded) {
+try { return Objects.requireNonNullElse(chunks.take(encoded, TightAllocator.INSTANCE), Unpooled.EMPTY_BUFFER); }
+catch (MalformedBodyException e) { throw new IllegalStateException("the exchange has passed on an invalid chunk", e); }
+finally { encoded.release(); }
+}
+
+@Override
     public void bodyEnd(byte[] trailers) {
         body(Unpooled.EMPTY_BUFFER, true);
     }
@@ -245,25 +266,22 @@ public final class ResponderStream implements EndpointStream {
         settle();
     }
 
-    /** Always returns true, so that the exchange never retries on another endpoint. */
-    @Override
-    public boolean answering() {
-        return true;
-    }
+/** Always returns true unless the responder is an endpoint, because there is nowhere else to retry the request. */
+@Override public boolean answering() { return endpoint == null || headSent; }
 
-    @Override
-    public boolean reused() {
-        return false;
-    }
+
+/** Returns true, because a responder never waits for a new connection to be accepted. */
+@Override public boolean reused() { return true; }
+
 
     @Override
     public HostSilence hostSilence() {
-        return HostSilence.SHORT;
+        return HostSilence.NONE;
     }
 
     @Override
     public EndpointState endpoint() {
-        throw new IllegalStateException("a responder is not an endpoint of an upstream");
+        return Objects.requireNonNull(endpoint, "the responder is not an endpoint of an upstream").state();
     }
 
     /** The view of this stream that is passed to the responder. */
@@ -304,7 +322,10 @@ public final class ResponderStream implements EndpointStream {
             checkTurn();
             Objects.requireNonNull(reply);
             if (exchange != null) {
-                exchange.fail(reply);
+                if (endpoint != null && !headSent) {
+exchange.search().attempt().responded(reply.status(), exchange.request().endNanos(), info.client());
+}
+exchange.fail(reply);
             }
         }
 

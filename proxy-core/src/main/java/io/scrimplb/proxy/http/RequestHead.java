@@ -192,7 +192,10 @@ public final class RequestHead {
         target.endsStream = endedStream;
     }
 
-    private int requestLine(int length) {
+    /** Appends the head exactly as it was received. */
+public void copyTo(HeadBuffer out) { out.put(bytes, 0, length); }
+
+private int requestLine(int length) {
         int at = 0;
         while (Ascii.isToken(bytes[at])) {
             at++;

@@ -35,6 +35,11 @@ public final class ConnectFailures {
         return String.valueOf(cause.getMessage()).contains("Cannot assign requested address");
     }
 
+/** Returns whether connecting failed because this process has too many open files. */
+public static boolean noFileDescriptor(Throwable cause) {
+return String.valueOf(cause.getMessage()).toLowerCase(Locale.ROOT).contains("too many open files");
+}
+
     /** If the failure has a known cause on this machine, describes the cause and the fix. Otherwise returns null. */
     static @Nullable String remedy(Throwable cause) {
         if (cause instanceof AdminAddressException) {
@@ -43,8 +48,6 @@ public final class ConnectFailures {
         if (noLocalPort(cause)) {
             return "no local port is free; widen the sysctl net.ipv4.ip_local_port_range or add endpoints";
         }
-        boolean noFile =
-                String.valueOf(cause.getMessage()).toLowerCase(Locale.ROOT).contains("too many open files");
-        return noFile ? "too many open files; raise the limit (ulimit -n) or lower limits.connections" : null;
+        return noFileDescriptor(cause) ? "too many open files; raise the limit (ulimit -n) or lower limits.connections" : null;
     }
 }

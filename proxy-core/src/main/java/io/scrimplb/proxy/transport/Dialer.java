@@ -1,5 +1,12 @@
 package io.scrimplb.proxy.transport;
 
+import java.util.concurrent.CompletableFuture;
+import io.netty.channel.ConnectTimeoutException;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Future;
+import java.util.List;
+import io.scrimplb.proxy.spec.LocalEndpoint;
+import java.util.Optional;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelException;
@@ -38,7 +45,7 @@ import org.slf4j.LoggerFactory;
  * Opens all endpoint connections, using a tunnel for a {@link TunnelAddress} and a socket otherwise. The resulting
  * channel behaves the same in both cases. Thread-safe.
  */
-public final class Dialer {
+public final class Dialer implements LocalEndpoint.Finder {
     /** Creates channels through a proxy's tunnels. Each channel connects to a {@link TunnelAddress}. Thread-safe. */
     public interface Tunnels {
         /** Creates a tunnel channel, which the caller must register with the loop. */
@@ -76,7 +83,7 @@ public final class Dialer {
     private final AtomicLong shortageLoggedNanos = new AtomicLong(System.nanoTime() - LOG_INTERVAL_NANOS);
 
     /** The open sockets. */
-    private final Map<Ends, Channel> open = new ConcurrentHashMap<>();
+    private final Map<Channel, InetSocketAddress> open = new ConcurrentHashMap<>();
 
     /** The open UDP links that have a socket on this host, keyed by the socket's address. */
     private final Map<InetSocketAddress, DatagramLink> flows = new ConcurrentHashMap<>();
@@ -86,9 +93,10 @@ public final class Dialer {
 
     private volatile long verdictsNanos = System.nanoTime();
 
-    private record Ends(@Nullable SocketAddress from, InetSocketAddress to) {}
+    
 
-    private volatile @Nullable Tunnels tunnels;
+    private final List<LocalEndpoint.Finder> finders = new CopyOnWriteArrayList<>();
+private volatile @Nullable Tunnels tunnels;
     private volatile Predicate<InetSocketAddress> adminAddresses = endpoint -> false;
 
     Dialer(SocketApi api) {
@@ -99,6 +107,18 @@ public final class Dialer {
     public void use(Tunnels these) {
         tunnels = these;
     }
+
+/** Adds a source of endpoints that are reached without TCP. */
+public void addLocalEndpoints(LocalEndpoint.Finder finder) { finders.add(finder); }
+
+@Override
+public Optional<LocalEndpoint> find(InetSocketAddress address) {
+for (LocalEndpoint.Finder finder : finders) {
+Optional<LocalEndpoint> found = finder.find(address);
+if (found.isPresent()) { return found; }
+}
+return Optional.empty();
+}
 
     /**
      * Sets the test for admin addresses. The dialer refuses to connect to such addresses. The test runs on an event
@@ -131,11 +151,16 @@ public final class Dialer {
      *
      * @param handler the handler of the new channel
      * @param failed called on the loop with the cause if connecting fails
+     * @return the attempt, or null for a Unix socket, which has no channel until it is connected
      */
-    public ChannelFuture connect(Loop loop, Dial dial, ChannelHandler handler, Consumer<Throwable> failed) {
+public @Nullable ChannelFuture connect(Loop loop, Dial dial, ChannelHandler handler, Consumer<Throwable> failed) {
         byte[] header = dial.header();
         ChannelHandler first = header == null ? handler : afterHeader(channel -> header, handler);
-        Tunnels through = tunnelsTo(dial.endpoint());
+        if (find(dial.endpoint()).orElse(null) instanceof UnixEndpoint socket) {
+connectUnix(loop, socket, dial.timeout(), first, failed);
+return null;
+}
+Tunnels through = tunnelsTo(dial.endpoint());
         Bootstrap client = through == null
                 ? sockets(loop, dial.timeout(), socket -> limitKernelBuffers(loop, socket, dial.endpoint()))
                 : streams(through, loop, dial.timeout());
@@ -149,13 +174,34 @@ public final class Dialer {
                 failed.accept(cause);
             } else if (through == null) {
                 Channel socket = connecting.channel();
-                Ends ends = new Ends(socket.localAddress(), dial.endpoint());
-                open.put(ends, socket);
-                socket.closeFuture().addListener(closed -> open.remove(ends, socket));
+                open.put(socket, dial.endpoint());
+socket.closeFuture().addListener(closed -> open.remove(socket));
             }
         });
         return connecting;
     }
+
+private void connectUnix(Loop loop, UnixEndpoint socket, Duration timeout, ChannelHandler handler, Consumer<Throwable> failed) {
+CompletableFuture<Channel> result = new CompletableFuture<>();
+Future<?> deadline = loop.executor().schedule(() -> result.completeExceptionally(new ConnectTimeoutException("connection timed out")), millis(timeout), TimeUnit.MILLISECONDS);
+var unused = result.whenCompleteAsync((channel, cause) -> {
+loop.tick();
+deadline.cancel(false);
+if (cause == null) { activate(loop, channel, handler, failed); } else { failed.accept(cause); }
+}, loop.executor());
+socket.connect(api, result);
+}
+
+/** Registers a channel that is already connected, with the same options as in {@link #sockets}. */
+private static void activate(Loop loop, Channel channel, ChannelHandler handler, Consumer<Throwable> failed) {
+EventLoops.limitBuffers(channel);
+channel.config().setAutoClose(false);
+loop.memory().watch(channel);
+channel.pipeline().addLast(handler);
+loop.listen(loop.executor().register(channel), done -> {
+if (!done.isSuccess()) { failed.accept(done.cause()); }
+});
+}
 
     /**
      * Opens the link for a UDP flow. Must be called on the loop.
@@ -257,22 +303,15 @@ public final class Dialer {
         return true;
     }
 
-    /**
-     * Returns whether this dialer opened the TCP connection between the two addresses. A new connection may not be
-     * recognised yet, because the other end can accept it before the dialer has recorded it. May be called from any
-     * thread.
-     */
-    public boolean hasDialled(InetSocketAddress from, InetSocketAddress to) {
-        return open.containsKey(new Ends(from, to));
-    }
+
 
     /**
      * Closes all sockets to the given endpoints, even if they are in use. Does not block, and may be called from any
      * thread.
      */
     public void disconnect(Set<InetSocketAddress> endpoints) {
-        open.forEach((ends, socket) -> {
-            if (endpoints.contains(ends.to())) {
+        open.forEach((socket, endpoint) -> {
+            if (endpoints.contains(endpoint)) {
                 socket.close();
             }
         });
@@ -388,12 +427,22 @@ public final class Dialer {
             this.header = header;
         }
 
-        @Override
-        public void channelActive(ChannelHandlerContext ctx) {
-            byte[] bytes = header.apply(ctx.channel());
-            ctx.writeAndFlush(ctx.alloc().directBuffer(bytes.length).writeBytes(bytes));
-            ctx.pipeline().remove(this);
-            ctx.fireChannelActive();
-        }
+        /** Writes at once to a connected channel, on which a TLS handler would not wait for {@code channelActive}. */
+@Override
+public void handlerAdded(ChannelHandlerContext ctx) {
+if (ctx.channel().isActive()) { writeHeader(ctx); }
+}
+
+@Override
+public void channelActive(ChannelHandlerContext ctx) {
+writeHeader(ctx);
+ctx.fireChannelActive();
+}
+
+private void writeHeader(ChannelHandlerContext ctx) {
+byte[] bytes = header.apply(ctx.channel());
+ctx.writeAndFlush(ctx.alloc().directBuffer(bytes.length).writeBytes(bytes));
+ctx.pipeline().remove(this);
+}
     }
 }

@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.transport;
 
+import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.Channel;
 import io.netty.channel.unix.Socket;
 import io.netty.channel.unix.UnixChannel;
@@ -62,7 +63,7 @@ final class KernelSocket {
     private KernelSocket() {}
 
     static boolean isAvailable(Channel channel) {
-        return channel instanceof UnixChannel;
+        return channel instanceof EpollSocketChannel;
     }
 
     /**

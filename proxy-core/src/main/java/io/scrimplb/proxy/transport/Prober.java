@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.transport;
 
+import io.scrimplb.proxy.spec.LocalEndpoint;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -122,7 +123,12 @@ public final class Prober {
     }
 
     private void dial(InetSocketAddress endpoint, Duration timeout, Consumer<Result> answer) {
-        List<Consumer<Result>> callers = pending.computeIfAbsent(endpoint, address -> new ArrayList<>());
+        LocalEndpoint local = dialer.find(endpoint).orElse(null);
+if (local != null && !(local instanceof UnixEndpoint)) {
+answer.accept(Result.LISTENING);
+return;
+}
+List<Consumer<Result>> callers = pending.computeIfAbsent(endpoint, address -> new ArrayList<>());
         callers.add(answer);
         ChannelHandler closing = new ChannelInboundHandlerAdapter() {
             @Override

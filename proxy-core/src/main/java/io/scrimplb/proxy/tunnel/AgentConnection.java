@@ -220,7 +220,7 @@ final class AgentConnection extends TunnelConnection {
             refuse(streamId, otherwise);
             return;
         }
-        loops.dialer().connect(loop, new Dial(addresses.get(0), CONNECT, null), new Application(streamId), cause -> {
+        loops.dialer().connect(loop, new Dial(addresses.get(0), CONNECT, null), new Application(streamId, addresses.get(0)), cause -> {
             // Try the next address. If any address refuses the connection, that becomes the error to report. A timeout
             // says less, since the address (::1, for example) may not exist on this host.
             boolean silent = otherwise != TunnelConnectError.REFUSED
@@ -237,7 +237,7 @@ final class AgentConnection extends TunnelConnection {
         return channel.isActive() ? streams().get(streamId) : null;
     }
 
-    private void join(WireStream stream, Channel application) {
+    private void join(WireStream stream, Channel application, InetSocketAddress address) {
         StreamChannel client = channelFor(stream.id);
         EventLoops.limitBuffers(client);
         client.confirmReuseIf(() -> application.isActive() && loop.unreadInput().isAbsent(application));
@@ -248,7 +248,7 @@ final class AgentConnection extends TunnelConnection {
             side.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, true);
         }
         loop.executor().register(client);
-        client.connect(application.remoteAddress())
+        client.connect(address)
                 .addListener(
                         done -> new ByteRelay(loop, client, application, Long.MAX_VALUE, ByteRelay.Events.UNCOUNTED)
                                 .start(Unpooled.EMPTY_BUFFER, Unpooled.EMPTY_BUFFER));
@@ -258,7 +258,10 @@ final class AgentConnection extends TunnelConnection {
     private final class Application extends FailedWrites {
         private final int streamId;
 
-        Application(int streamId) {
+        private final InetSocketAddress address;
+
+Application(int streamId, InetSocketAddress address) {
+this.address = address;
             this.streamId = streamId;
         }
 
@@ -268,7 +271,7 @@ final class AgentConnection extends TunnelConnection {
             if (stream == null) {
                 ctx.close();
             } else {
-                join(stream, ctx.channel());
+                join(stream, ctx.channel(), address);
             }
         }
     }

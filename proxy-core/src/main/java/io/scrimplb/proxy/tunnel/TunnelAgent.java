@@ -102,10 +102,9 @@ public final class TunnelAgent implements AutoCloseable {
         loops.dialer().refuse(adminAddresses);
     }
 
-    /** Returns whether the given TCP connection is one that this agent opened to an application. */
-    public boolean hasDialled(InetSocketAddress from, InetSocketAddress to) {
-        return loops.dialer().hasDialled(from, to);
-    }
+/** Returns the tunnel thread with its dialer and memory budget, so that streams can be served on it. */
+public EventLoops loops() { return loops; }
+
 
     /**
      * Sets the load balancers to connect to, without blocking. Connections to removed load balancers stay open until

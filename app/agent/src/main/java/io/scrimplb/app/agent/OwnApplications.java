@@ -20,8 +20,6 @@ import io.scrimplb.membership.Membership;
 import io.scrimplb.membership.MembershipEvents;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.TunnelMode;
-import io.scrimplb.proxy.ProxyEngine;
-import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -37,7 +35,7 @@ final class OwnApplications implements Announcer.Audience, MembershipEvents, Fea
 
     private final ClusterMembership cluster;
     private final ControlLoop control;
-    private final ProxyEngine proxy;
+    
     private final HostedApplications hosted;
 
     /**
@@ -51,7 +49,7 @@ final class OwnApplications implements Announcer.Audience, MembershipEvents, Fea
     OwnApplications(BalancerCore balancer) {
         this.cluster = balancer.cluster();
         this.control = balancer.control();
-        this.proxy = balancer.proxy();
+        
         this.hosted = new HostedApplications(
                 balancer.config().loaded(),
                 Role.LOAD_BALANCER,
@@ -61,6 +59,7 @@ final class OwnApplications implements Announcer.Audience, MembershipEvents, Fea
                 Optional.of(balancer.files()),
                 balancer.directories(),
                 balancer.metrics());
+balancer.proxy().addLocalEndpoints(hosted.local());
     }
 
     HostedApplications hosted() {
@@ -120,10 +119,7 @@ final class OwnApplications implements Announcer.Audience, MembershipEvents, Fea
         return cluster.membership();
     }
 
-    @Override
-    public boolean hasDialled(InetSocketAddress from, InetSocketAddress to) {
-        return proxy.hasDialled(from, to);
-    }
+
 
     @Override
     public void announce(Announcement announcement, Announcement located) {

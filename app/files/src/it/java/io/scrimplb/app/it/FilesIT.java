@@ -1,5 +1,8 @@
 package io.scrimplb.app.it;
 
+import java.net.ConnectException;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import static io.scrimplb.app.routing.local.RawHttp.ask;
 import static io.scrimplb.testing.Patience.PATIENCE;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
@@ -110,7 +113,7 @@ class FilesIT {
         Waiting.until(
                 "the API serves", () -> ask(port, "GET /api/users/7").body().equals("GET /api/users/7 HTTP/1.1"));
         assertThat(admin.endpoints("web")).noneMatch(address -> address.startsWith("127."));
-        assertRefusesOthers(portOf(admin, "web"), "127.0.0.1");
+        assertNothingListens(portOf(admin, "web"));
 
         Site.replace(
                 apps.resolve("spa.scrimp.json"),
@@ -146,6 +149,53 @@ class FilesIT {
     }
 
     @Test
+void aLoadBalancerServesItsOwnApplicationsWithoutAPort() throws Exception {
+Path socket = answerAt(directory.resolve("api.sock"));
+Path apps = Files.createDirectory(directory.resolve("apps"));
+String common = "listen-port: " + port + "\ndomains: site.test\nhealth: { path: /a.txt }\n";
+Files.writeString(apps.resolve("web.yaml"), common + "files: " + files.root());
+Files.writeString(apps.resolve("api.yaml"), common + "paths: /api\naddress: unix:" + socket);
+Site.Balancer balancer = site.balancer(config -> config.putObject("backend-config").put("application-config-dir", apps.toString()).put("allowed-dirs", directory.toString()));
+Admin admin = balancer.admin();
+
+Waiting.routed(port, "site.test", "home");
+Waiting.until("the API serves", () -> ask(port, "GET /api/x").body().equals("GET /api/x HTTP/1.1"));
+String metrics = admin.get("/metrics").body();
+String doctor = admin.get("/api/v1/doctor").body();
+assertThat(metrics).contains("backend=\"" + files.root(), "backend=\"unix:" + socket);
+assertThat(doctor).contains("2 of 2");
+for (String application : List.of("web", "api")) {
+assertNothingListens(portOf(admin, application));
+assertThat(metrics + doctor).doesNotContain(admin.endpoints(application));
+}
+}
+
+@ParameterizedTest @ValueSource(strings = {"on", "off"}) @Tag(Part.FLOODS)
+void aBackendServesAThousandSlowClientsWithItsDefaultMemory(String tunnel) throws Exception {
+int size = 4 << 20;
+files.write("big.png", "x".repeat(size));
+String secret = ClusterSecret.generate().reveal();
+site.balancer(config -> {
+ObjectNode settings = config.put("cluster-secret", secret).putObject("load-balancer-config");
+settings.putObject("timeouts").put("client-idle", "10m");
+settings.putObject("limits").put("min-data-rate", 0);
+}, Rig.operatorsJvm(Role.LOAD_BALANCER, OptionalLong.of(1L << 30)));
+Path file = site.backendFile(config -> config.put("cluster-secret", secret).putObject("backend-config").put("tunnel", tunnel).putArray("applications").addObject().put("name", "web").put("listen-port", port).put("files", files.root().toString()));
+Scrimp backend = rig.scrimp("backend", "-c", file.toString()).jvm(Rig.operatorsJvm(Role.BACKEND, OptionalLong.empty())).start();
+Waiting.routed(port, "site.test", "home");
+ResidentMemory memory = rig.closing(new ResidentMemory(backend.pid()));
+
+List<Download> downloads = beginDownloads();
+assertThat(ask(port, "GET /").body()).isEqualTo("home");
+for (Download download : downloads.subList(0, 10)) {
+download.channel.config().setAutoRead(true);
+Waiting.until("a download has ended", () -> download.bytes.get() > size || !download.channel.isActive());
+assertThat(download.bytes).hasValueGreaterThan(size);
+}
+Figures.tell("a backend with " + SLOW_DOWNLOADS + " paused downloads, tunnel " + tunnel, memory.mostKiB() / 1024 + " MB resident");
+}
+
+@Test
     @Tag(Part.FLOODS)
     void aLoadBalancerServesItsOwnFilesToAThousandSlowClientsWithin128m() throws Exception {
         int size = 4 << 20;
@@ -169,7 +219,7 @@ class FilesIT {
                 },
                 Rig.operatorsJvm(Role.LOAD_BALANCER, OptionalLong.of(128L << 20)));
         assertThat(ask(port, "GET /api/x").body()).isEqualTo("GET /api/x HTTP/1.1");
-        assertRefusesOthers(portOf(balancer.admin(), "web"), "127.0.0.1");
+        assertNothingListens(portOf(balancer.admin(), "web"));
         String explain = "/api/v1/explain?url=http://localhost:" + port;
         assertThat(balancer.admin().get(explain + "/").body())
                 .contains("to web at " + files.root(), "\"target\":\"" + files.root());
@@ -274,7 +324,11 @@ class FilesIT {
         return Integer.parseInt(address.substring(address.lastIndexOf(':') + 1));
     }
 
-    private static void assertRefusesOthers(int port, String from) throws IOException {
+    private static void assertNothingListens(int port) {
+assertThatThrownBy(() -> ask(port, "GET /")).isInstanceOf(ConnectException.class);
+}
+
+private static void assertRefusesOthers(int port, String from) throws IOException {
         try (Socket stranger = new Socket(InetAddress.getByName("127.0.0.1"), port, InetAddress.getByName(from), 0)) {
             stranger.getOutputStream().write("GET / HTTP/1.1\r\nHost: site.test\r\n\r\n".getBytes(ISO_8859_1));
 

@@ -113,7 +113,7 @@ public final class MonitoringModule implements FeatureModule {
     public void addTo(BalancerCore balancer) {
         AccessLogConfig accessLog =
                 balancer.settings().section(AccessLogConfig.class).orElseThrow();
-        var requestLogs = new RequestLogs(QueuedAccessLog.of(accessLog, balancer.labels()::of));
+        var requestLogs = new RequestLogs(QueuedAccessLog.of(accessLog, balancer::label));
         balancer.setAccessLog(requestLogs);
         balancer.add(requestLogs);
         balancer.stopping().after(balancer.proxyShutdown(), requestLogs);
@@ -197,7 +197,7 @@ public final class MonitoringModule implements FeatureModule {
     private static void register(BalancerCore balancer) {
         Metrics metrics = balancer.metrics();
         ProxyEngine proxy = balancer.proxy();
-        LoadBalancerMetrics.traffic(metrics, proxy.traffic(), balancer.labels()::of);
+        LoadBalancerMetrics.traffic(metrics, proxy.traffic(), balancer::label);
         LoadBalancerMetrics.memory(metrics, proxy.memory());
         metrics.gauge(AppMetrics.TUNNELS, proxy.tunnels()::count);
         LoadBalancerMetrics.certificates(metrics, balancer.certificates()::status);

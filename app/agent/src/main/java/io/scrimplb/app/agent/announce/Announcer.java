@@ -61,10 +61,7 @@ public final class Announcer implements Feature, MembershipEvents {
          */
         void announce(Announcement announcement, Announcement located);
 
-        /** Returns whether a proxy in this process opened the given connection. */
-        default boolean hasDialled(InetSocketAddress from, InetSocketAddress to) {
-            return false;
-        }
+
     }
 
     private final List<ApplicationSource> sources;
@@ -75,7 +72,7 @@ public final class Announcer implements Feature, MembershipEvents {
     private final BooleanSupplier tunnelled;
     private final DrainTracker drains = new DrainTracker();
     private final ConditionReports conditions = new ConditionReports(this::send);
-    private final ApplicationChecks checks = new ApplicationChecks(conditions::ready);
+    private final ApplicationChecks checks;
     private final Worker hostLoad = Worker.named("host-load");
     private final ApplicationProbe probe;
 
@@ -107,6 +104,7 @@ public final class Announcer implements Feature, MembershipEvents {
         this.audience = audience;
         this.addresses = addresses;
         this.local = local;
+this.checks = new ApplicationChecks(conditions::ready, local);
         this.probe = new ApplicationProbe(addresses::of, this::located, Prober::probeAll, Worker.named("probe"));
     }
 
@@ -234,10 +232,7 @@ public final class Announcer implements Feature, MembershipEvents {
         return checks;
     }
 
-    /** Returns whether a health check in this process opened the given connection. */
-    boolean isCheck(InetSocketAddress from, InetSocketAddress to) {
-        return checks.hasDialled(from, to);
-    }
+
 
     @Override
     public synchronized void start() {

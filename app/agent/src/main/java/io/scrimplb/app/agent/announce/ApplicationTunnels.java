@@ -66,7 +66,7 @@ public final class ApplicationTunnels implements Feature, MembershipEvents {
     }
 
     private void create() {
-        tunnels = cluster.get().tunnels().map(port -> OutboundTunnels.ofBackend(port, applications));
+        tunnels = cluster.get().tunnels().map(port -> new OutboundTunnels(port, applications));
     }
 
     /**

@@ -35,7 +35,7 @@ import java.util.stream.Stream;
 public final class HostedApplications {
     private final Role role;
     private final Announcer.Audience audience;
-    private final boolean onlyTunnels;
+    
     private final LoadBalancerAddresses balancers = new LoadBalancerAddresses(Clock.systemUTC());
     private final ApplicationAddresses addresses;
     private final ApplicationTunnels tunnels;
@@ -64,15 +64,14 @@ public final class HostedApplications {
         Optional<InetAddress> advertised = config.cluster().advertiseAddress();
         this.role = role;
         this.audience = audience;
-        this.onlyTunnels = tunnel == TunnelMode.ON;
+        
         this.addresses = new ApplicationAddresses(role, advertised, admin);
         this.tunnels =
                 new ApplicationTunnels(role, tunnel, () -> audience.membership().orElseThrow(), addresses, metrics);
-        // LocalApplications opens one port per served directory or Unix socket. On a load balancer, bind these ports to
-        // loopback to keep them off the internet. If tunnels are off, however, other hosts need direct access.
-        this.local = new LocalApplications(
-                this::admits, role == Role.BACKEND ? onlyTunnels : tunnel != TunnelMode.OFF, state, directories);
-        addresses.ownPorts(port -> local.ports().contains(port));
+// Directories and Unix sockets need a listening port only if load balancers may connect without a tunnel.
+boolean listens = role == Role.BACKEND ? tunnel != TunnelMode.ON : tunnel == TunnelMode.OFF;
+this.local = new LocalApplications(listens ? Optional.of(this::admits) : Optional.empty(), state, directories);
+addresses.setLocalEndpoints(local);
 
         List<ApplicationSource> sources = new ArrayList<>();
         this.configured = new ConfiguredApplications(loaded);
@@ -176,22 +175,15 @@ public final class HostedApplications {
         return addresses;
     }
 
-    /**
-     * Returns whether to accept a connection to an application that this process serves itself (a directory or Unix
-     * socket). Only load balancers and health checks may connect. Anyone else would bypass the application's access
-     * filters.
-     */
-    private boolean admits(InetSocketAddress from, InetSocketAddress to) {
-        if (audience.hasDialled(from, to)
-                || tunnels.own().filter(own -> own.hasDialled(from, to)).isPresent()
-                || announcer.isCheck(from, to)) {
-            return true;
-        }
-        followBalancers();
-        return !onlyTunnels
-                && balancers.admits(
-                        from.getAddress(), to.getAddress(), tunnels.own().isPresent());
-    }
+/**
+ * Returns whether to accept a connection to the port of a directory or Unix socket. Only load balancers may connect,
+ * because anyone else would bypass the application's access filters.
+ */
+private boolean admits(InetSocketAddress from, InetSocketAddress to) {
+followBalancers();
+return balancers.admits(from.getAddress(), to.getAddress(), tunnels.own().isPresent());
+}
+
 
     private Set<InetAddress> followBalancers() {
         Set<InetAddress> present =

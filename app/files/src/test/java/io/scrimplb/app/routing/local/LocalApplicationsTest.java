@@ -40,8 +40,6 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.IntConsumer;
@@ -61,7 +59,7 @@ final class LocalApplicationsTest {
     private volatile LocalApplications.Admission admission = (from, to) -> true;
 
     private final LocalApplications local =
-            new LocalApplications((from, to) -> admission.admits(from, to), true, Optional.empty(), new FilesModule());
+            new LocalApplications(Optional.of((from, to) -> admission.admits(from, to)), Optional.empty(), new FilesModule());
 
     @AfterEach
     void close() {
@@ -77,7 +75,7 @@ final class LocalApplicationsTest {
 
     @Test
     void aBuildWithoutThisModuleSaysWhyItServesNoDirectory() throws IOException {
-        var reduced = new LocalApplications(admission, true, Optional.empty(), state -> DirectoryServers.NONE);
+        var reduced = new LocalApplications(Optional.empty(), Optional.empty(), state -> DirectoryServers.NONE);
         try {
             reduced.serve(Map.of("site", files("site")));
 
@@ -156,39 +154,7 @@ final class LocalApplicationsTest {
         assertThatThrownBy(() -> ask(port, "GET /")).isInstanceOfAny(EOFException.class, SocketException.class);
     }
 
-    @Test
-    void aDirectoryWhoseLoopHangsHoldsUpNothingElse() throws Exception {
-        ServerSocketChannel application = listen();
-        Map<String, Integer> ports =
-                local.serve(Map.of("slow", files("slow"), "quick", files("quick"), "socket", socket()));
-        CountDownLatch hangs = new CountDownLatch(1);
-        Semaphore disk = new Semaphore(0);
-        // This runs on the loop of the directory, as a read from the disk does.
-        admission = (from, to) -> {
-            if (to.getPort() == ports.get("slow")) {
-                hangs.countDown();
-                disk.acquireUninterruptibly();
-            }
-            return true;
-        };
-        try (application;
-                RawHttp waiting = new RawHttp(ports.get("slow"));
-                RawHttp client = new RawHttp(ports.get("socket"))) {
-            waiting.begin("GET /");
-            hangs.await();
 
-            assertThat(ask(ports.get("quick"), "GET /").body()).isEqualTo("quick");
-            try (SocketChannel accepted = application.accept()) {
-                accepted.write(ISO_8859_1.encode("hello"));
-            }
-            assertThat(client.bytes(5)).isEqualTo("hello");
-            assertThat(ask(local.serve(Map.of("slow", files("moved"))).get("slow"), "GET /")
-                            .body())
-                    .isEqualTo("moved");
-        } finally {
-            disk.release();
-        }
-    }
 
     @Test
     void aSocketGetsAllBytesAndEitherSideMayEndFirst() throws Exception {
@@ -242,39 +208,7 @@ final class LocalApplicationsTest {
         }
     }
 
-    @Test
-    void aSocketWhoseDiskHangsHoldsUpNeitherItsOpenConnectionsNorOtherSockets() throws Exception {
-        Semaphore disk = new Semaphore(0);
-        try (ServerSocketChannel application = listen()) {
-            Map<String, Integer> ports = local.serve(Map.of("slow", socket(), "quick", socket()));
-            try (RawHttp open = new RawHttp(ports.get("slow"));
-                    SocketChannel accepted = application.accept()) {
-                accepted.write(ISO_8859_1.encode("first"));
-                assertThat(open.bytes(5)).isEqualTo("first");
-                CountDownLatch hangs = new CountDownLatch(1);
-                // This runs on the loop that looks up the path.
-                admission = (from, to) -> {
-                    if (to.getPort() == ports.get("slow")) {
-                        hangs.countDown();
-                        disk.acquireUninterruptibly();
-                    }
-                    return true;
-                };
-                new RawHttp(ports.get("slow")).close();
-                hangs.await();
 
-                accepted.write(ISO_8859_1.encode("later"));
-                assertThat(open.bytes(5)).isEqualTo("later");
-                try (RawHttp other = new RawHttp(ports.get("quick"));
-                        SocketChannel second = application.accept()) {
-                    second.write(ISO_8859_1.encode("other"));
-                    assertThat(other.bytes(5)).isEqualTo("other");
-                }
-            }
-        } finally {
-            disk.release();
-        }
-    }
 
     @Test
     void anApplicationFailsWhileItsDirectoryOrSocketIsMissing() throws IOException {

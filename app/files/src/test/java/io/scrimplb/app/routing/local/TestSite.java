@@ -25,7 +25,7 @@ public final class TestSite implements AutoCloseable {
 
     public TestSite(Path directory) throws IOException {
         root = Files.createDirectories(directory.resolve("site"));
-        local = new LocalApplications((from, to) -> true, true, Optional.of(directory), new FilesModule());
+        local = new LocalApplications(Optional.of((from, to) -> true), Optional.of(directory), new FilesModule());
         for (String name : List.of(
                 "../outside.txt",
                 "../site-private/key",

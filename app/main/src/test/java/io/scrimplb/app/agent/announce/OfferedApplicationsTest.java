@@ -32,7 +32,7 @@ final class OfferedApplicationsTest {
     private final ManualWorker lookups = new ManualWorker();
     private List<String> records = List.of();
     private final LocalApplications local =
-            new LocalApplications((from, to) -> false, true, Optional.empty(), ScrimpModules.directoryServers());
+            new LocalApplications(Optional.empty(), Optional.empty(), ScrimpModules.directoryServers());
     private final OfferedApplications announcement = new OfferedApplications(
             List.of("directory"), local, new WatchedHosts(this::lookUp, lookups), null, TunnelMode.ON);
 

@@ -74,11 +74,15 @@ public final class BackendChecks {
             findings.add(DoctorFinding.NO_APPLICATIONS_OFFERED.of());
         }
         Set<String> known = EndpointCheck.troubled(snapshot.problems());
-        Map<List<InetSocketAddress>, List<String>> names = new LinkedHashMap<>();
+        List<String> answering = new ArrayList<>();
+Map<List<InetSocketAddress>, List<String>> names = new LinkedHashMap<>();
         for (Application application : announced.applications()) {
             if (application.isStopped()) {
                 findings.add(DoctorFinding.APPLICATION_ASLEEP.of(application.name()));
-            } else if (application.hasPort()
+            } else if (application.options().content() != null && !known.contains(application.name())) {
+// A directory or Unix socket has no port to probe, and would have a problem if it were unusable.
+answering.add(application.name());
+} else if (application.hasPort()
                     && application.protocol().usesTcp()
                     && !known.contains(application.name())) {
                 names.computeIfAbsent(snapshot.addresses().apply(application), key -> new ArrayList<>())
@@ -88,7 +92,7 @@ public final class BackendChecks {
         Map<InetSocketAddress, Result> results =
                 Prober.probeAll(names.keySet().stream().flatMap(List::stream).toList(), CONNECT);
 
-        List<String> answering = new ArrayList<>();
+        
         names.forEach((addresses, there) -> {
             if (addresses.stream().anyMatch(address -> results.get(address) == Result.LISTENING)) {
                 answering.addAll(there);

@@ -6,7 +6,6 @@ import io.scrimplb.app.monitoring.catalogue.DoctorFinding;
 import io.scrimplb.app.routing.EndpointProblems;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.EndpointStatus;
-import io.scrimplb.proxy.spec.TunnelAddress;
 import io.scrimplb.proxy.telemetry.EndpointFact;
 import io.scrimplb.proxy.transport.Prober;
 import io.scrimplb.proxy.transport.Prober.Result;
@@ -84,7 +83,7 @@ final class EndpointCheck {
                     // problem.
                     continue;
                 }
-                if (isWanted(endpoint) && TunnelAddress.is(address.getAddress())) {
+                if (isWanted(endpoint) && (endpoint.isInTunnel() || endpoint.isLocalTarget())) {
                     results.put(endpoint.address(), Result.LISTENING);
                 } else if (isWanted(endpoint) && tried.size() < MAX_ENDPOINTS) {
                     tried.put(address, endpoint.address());
@@ -121,8 +120,7 @@ final class EndpointCheck {
         Result found = results.get(endpoint.address());
         return found != null
                         && !endpoint.isHeld()
-                        && endpoint.isInTunnel()
-                        && endpoint.facts().containsKey(EndpointFact.EJECTED)
+                        && (endpoint.isInTunnel() || endpoint.isLocalTarget()) && endpoint.facts().containsKey(EndpointFact.EJECTED)
                 ? Result.REFUSED
                 : found;
     }

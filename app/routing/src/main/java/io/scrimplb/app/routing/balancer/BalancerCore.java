@@ -198,7 +198,8 @@ public final class BalancerCore {
                 listen.open());
         this.control = new ControlLoop(registry, updater, ControlLoop.Timing.defaults(), clock);
         conditions.useRollouts(() -> control.status().registry().applications());
-        this.local = new LocalApplications(proxy::hasDialled, true, Optional.of(state.path()), directories);
+        this.local = new LocalApplications(Optional.empty(), Optional.of(state.path()), directories);
+proxy.addLocalEndpoints(local);
         this.config = new ActiveConfig(
                 loaded,
                 listen,
@@ -486,10 +487,7 @@ public final class BalancerCore {
         return listen;
     }
 
-    /** Returns the display names of tunnelled endpoints. */
-    public TunnelLabels labels() {
-        return labels;
-    }
+
 
     /** Returns the current configuration, which consists of the file and the shared documents. */
     public ActiveConfig config() {
@@ -631,7 +629,8 @@ public final class BalancerCore {
                 .findFirst();
     }
 
-    private String label(String address) {
+    /** Returns the display name for the address of a directory, socket or tunnel. Other addresses are unchanged. */
+public String label(String address) {
         String shown = local.label(address);
         for (BalancerExtension extension : extensions) {
             shown = extension.label(shown);

@@ -1,5 +1,6 @@
 package io.scrimplb.app.routing.health;
 
+import io.scrimplb.proxy.spec.LocalEndpoint;
 import io.scrimplb.app.routing.registry.LocalUpstream;
 import io.scrimplb.membership.Application;
 import io.scrimplb.proxy.LocalHealthChecks;
@@ -54,13 +55,15 @@ public final class ApplicationChecks implements AutoCloseable {
     private static final List<StatusRange> STARTED = List.of(new StatusRange(100, 501), new StatusRange(505, 999));
 
     private final Readiness readiness;
-    private volatile @Nullable LocalHealthChecks checks;
+private final LocalEndpoint.Finder local;
+    private @Nullable LocalHealthChecks checks;
     private boolean closed;
     private Map<Application, InetSocketAddress> followed = Map.of();
     private Set<String> held = Set.of();
 
     /** @param readiness must not block */
-    public ApplicationChecks(Readiness readiness) {
+    public ApplicationChecks(Readiness readiness, LocalEndpoint.Finder local) {
+this.local = local;
         this.readiness = readiness;
     }
 
@@ -88,7 +91,8 @@ public final class ApplicationChecks implements AutoCloseable {
         if (running == null) {
             running = new LocalHealthChecks(
                     change -> readiness.ready(change.endpoint().upstream(), change.healthy()));
-            checks = running;
+            running.addLocalEndpoints(local);
+checks = running;
         }
         return running;
     }
@@ -146,11 +150,7 @@ public final class ApplicationChecks implements AutoCloseable {
         return first;
     }
 
-    /** Returns whether a health check opened the given connection. Does not lock. */
-    public boolean hasDialled(InetSocketAddress from, InetSocketAddress to) {
-        LocalHealthChecks running = checks;
-        return running != null && running.hasDialled(from, to);
-    }
+
 
     private static UpstreamSpec oftener(UpstreamSpec upstream) {
         HealthSpec health = upstream.health();

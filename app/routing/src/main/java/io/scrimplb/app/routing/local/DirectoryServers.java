@@ -1,10 +1,9 @@
 package io.scrimplb.app.routing.local;
 
-import io.netty.channel.Channel;
+import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.app.core.config.LocalTarget;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
-import io.scrimplb.app.routing.local.server.LocalServer;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
@@ -16,11 +15,13 @@ public interface DirectoryServers {
      * The fallback for a build without the {@code files} module. It makes every directory application unavailable and
      * reports a problem that explains why.
      */
-    DirectoryServers NONE = (application, directory, held) -> new LocalServer() {
+    DirectoryServers NONE = (application, directory, held) -> new DirectoryServer() {
         @Override
-        public void serve(Channel connection) {
-            var unused = connection.close();
-        }
+        public void respond(Call call) { call.reply(LocalReply.NO_ENDPOINT); }
+
+@Override public boolean isFailing() { return true; }
+
+@Override public void close() {}
 
         @Override
         public Optional<Problem> checkPaths() {
@@ -38,7 +39,7 @@ public interface DirectoryServers {
      *
      * @param held returns true while the application is deliberately stopped or is still starting
      */
-    LocalServer create(String application, LocalTarget.Directory directory, BooleanSupplier held);
+    DirectoryServer create(String application, LocalTarget.Directory directory, BooleanSupplier held);
 
     /**
      * Sets up the resources shared by all directories of a process. Called when the first directory or socket is

@@ -28,10 +28,7 @@ final class Gate {
 
     private static final Logger log = LoggerFactory.getLogger(Gate.class);
 
-    /**
-     * Estimated heap usage per connection, including a parser and an open file. File contents need no heap, because the
-     * kernel buffers them.
-     */
+    /** Estimated heap usage of an idle connection. Requests in progress count against the memory budget instead. */
     private static final long CONNECTION_BYTES = 4 * 1024;
 
     /**
@@ -48,16 +45,12 @@ final class Gate {
     private static final int SHARE_OF_FREE = 4;
 
     /**
-     * Maximum number of remote connections that have not yet been identified as coming from a load balancer. They are
+     * Maximum number of connections that have not yet been identified as coming from a load balancer. They are
      * counted separately, so that unauthorized clients cannot crowd out load balancers.
      */
     private static final int MAX_STRANGERS = 64;
 
-    /**
-     * Maximum number of loopback connections that have not yet been identified as coming from a load balancer. Our own
-     * connections can briefly count too, because they may be accepted before we have recorded them.
-     */
-    private static final int MAX_NEIGHBOURS = 1_024;
+
 
     /**
      * The final delay when rechecking whether a connection comes from a load balancer. The delay starts at 1 ms and
@@ -67,7 +60,7 @@ final class Gate {
 
     private final LocalApplications.Admission admission;
     private final int maxConnections;
-    private final Semaphore neighbours = new Semaphore(MAX_NEIGHBOURS);
+    
     private final Semaphore strangers = new Semaphore(MAX_STRANGERS);
     /** The number of open connections per application. This map and the total below are guarded by {@code this}. */
     private final Map<String, Integer> byApplication = new HashMap<>();
@@ -93,12 +86,12 @@ final class Gate {
             var unused = connection.close();
             return;
         }
-        Semaphore waiting = from.getAddress().isLoopbackAddress() ? neighbours : strangers;
+        
         if (admission.admits(from, to)) {
             admitOrClose(count(application, connection), connection, admitted);
-        } else if (waiting.tryAcquire()) {
+        } else if (strangers.tryAcquire()) {
             ask(application, connection, 1, known -> {
-                waiting.release();
+                strangers.release();
                 admitOrClose(known && count(application, connection), connection, admitted);
             });
         } else {
@@ -132,7 +125,7 @@ final class Gate {
     }
 
     /**
-     * Logs a rejected connection. Loopback connections are not logged, because this process and {@code scrimp doctor}
+     * Logs a rejected connection. Loopback connections are not logged, because local monitoring tools
      * routinely probe the port from loopback.
      */
     private void logRefusal(String application, InetAddress from) {

@@ -1,5 +1,6 @@
 package io.scrimplb.app.routing.local;
 
+import io.scrimplb.proxy.spec.LocalEndpoint;
 import io.scrimplb.app.core.config.LocalTarget;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
@@ -18,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * Manages the applications that this process serves itself. Nothing is loaded and no thread is started until the first
  * application is added. Thread-safe.
  */
-public final class LocalApplications implements Feature {
+public final class LocalApplications implements Feature, LocalEndpoint.Finder {
 
     /**
      * Decides which connections to accept. Clients must not connect directly, because they could then bypass the load
@@ -36,23 +37,23 @@ public final class LocalApplications implements Feature {
     /** A directory or Unix socket to serve, together with the name of its application. */
     public record Served(String name, LocalTarget target) {}
 
-    private final Admission admission;
-    private final boolean onlyLoopback;
+    private final Optional<Admission> admission;
     private final Optional<Path> state;
     private final DirectoryServers.Provider directories;
 
-    private volatile @Nullable LocalPorts ports;
+    private volatile @Nullable ServedTargets served;
     private volatile Set<String> held = Set.of();
     private boolean closed;
 
     /**
-     * @param onlyLoopback whether to listen on loopback only
+     * @param admission decides who may connect over TCP. If it is empty, no port listens, and only the proxy and the
+     *     tunnels of this process can reach the applications
      * @param state the directory for temporary files, or empty to use the system default
      */
     public LocalApplications(
-            Admission admission, boolean onlyLoopback, Optional<Path> state, DirectoryServers.Provider directories) {
+            Optional<Admission> admission, Optional<Path> state, DirectoryServers.Provider directories) {
         this.admission = admission;
-        this.onlyLoopback = onlyLoopback;
+        
         this.state = state;
         this.directories = directories;
     }
@@ -73,7 +74,7 @@ public final class LocalApplications implements Feature {
         Set<Served> all = new HashSet<>();
         targets.forEach((name, target) -> all.add(new Served(name, target)));
         Map<String, Integer> numbers = new HashMap<>();
-        serve(all).forEach((served, port) -> numbers.put(served.name(), port));
+        serve(all).forEach((target, port) -> numbers.put(target.name(), port));
         return numbers;
     }
 
@@ -82,13 +83,13 @@ public final class LocalApplications implements Feature {
      * target.
      */
     public synchronized Map<Served, Integer> serve(Set<Served> targets) {
-        LocalPorts running = ports;
+        ServedTargets running = served;
         if (closed || (running == null && targets.isEmpty())) {
             return Map.of();
         }
         if (running == null) {
-            running = new LocalPorts(admission, onlyLoopback, directories.open(state), name -> held.contains(name));
-            ports = running;
+            running = new ServedTargets(admission, directories.open(state), name -> held.contains(name));
+            served = running;
         }
         return running.serve(targets);
     }
@@ -103,13 +104,13 @@ public final class LocalApplications implements Feature {
 
     /** Returns the open ports, including ports that are about to close. Does not lock. */
     public Set<Integer> ports() {
-        LocalPorts running = ports;
+        ServedTargets running = served;
         return running == null ? Set.of() : running.open();
     }
 
     /** Returns the identities of the endpoints whose directory, socket or php-fpm is unavailable. Does not lock. */
     public Set<String> failing() {
-        LocalPorts running = ports;
+        ServedTargets running = served;
         return running == null ? Set.of() : running.failing();
     }
 
@@ -118,18 +119,23 @@ public final class LocalApplications implements Feature {
      * not lock.
      */
     public String label(String address) {
-        LocalPorts running = ports;
+        ServedTargets running = served;
         return running == null ? address : running.label(address);
     }
 
     /** Returns the labels of the served directories and sockets, by port. Does not lock. */
     public Map<Integer, String> targets() {
-        LocalPorts running = ports;
+        ServedTargets running = served;
         return running == null ? Map.of() : running.targets();
     }
 
-    public List<Problem> problems() {
-        LocalPorts running = ports;
+    @Override public Optional<LocalEndpoint> find(InetSocketAddress address) {
+ServedTargets running = served;
+return running == null ? Optional.empty() : running.find(address);
+}
+
+public List<Problem> problems() {
+        ServedTargets running = served;
         return running == null ? List.of() : running.problems();
     }
 
@@ -142,8 +148,9 @@ public final class LocalApplications implements Feature {
 
     @Override
     public synchronized void close() {
-        closed = true;
-        LocalPorts running = ports;
+        if (closed) { return; }
+closed = true;
+        ServedTargets running = served;
         if (running != null) {
             running.close();
         }

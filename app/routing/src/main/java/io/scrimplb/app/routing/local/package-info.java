@@ -1,7 +1,8 @@
 /**
- * Exposes directories and Unix sockets on TCP ports. The rest of the program sees them as ordinary endpoints, so
- * tunnels, balancing, health checks and rollouts need no special handling. Backends and load balancers use the same
- * classes. The {@code files} module provides the directory server through {@link DirectoryServers}.
+ * Turns directories and Unix sockets into endpoints, so that balancing, health checks and rollouts need no special
+ * handling. The proxy and the tunnels of this process call a directory's responder and dial a socket directly. A TCP
+ * port listens only for load balancers that connect without a tunnel. The {@code files} module provides the directory
+ * server through {@link DirectoryServers}.
  */
 @NullMarked
 package io.scrimplb.app.routing.local;

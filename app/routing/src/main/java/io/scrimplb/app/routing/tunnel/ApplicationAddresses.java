@@ -1,5 +1,7 @@
 package io.scrimplb.app.routing.tunnel;
 
+import io.scrimplb.proxy.spec.LocalEndpoint;
+import org.jspecify.annotations.Nullable;
 import io.scrimplb.app.core.certificates.JdkCrypto;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
@@ -22,14 +24,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.IntPredicate;
 import java.util.function.Supplier;
 
 /**
  * Determines the addresses at which a backend connects to its applications, for tunnels and local health checks.
  * Thread-safe.
  */
-public final class ApplicationAddresses {
+public final class ApplicationAddresses implements LocalEndpoint.Finder {
     private static final InetAddress LOOPBACK = IpLiteral.parse("127.0.0.1").orElseThrow();
     private static final InetAddress LOOPBACK6 = IpLiteral.parse("::1").orElseThrow();
 
@@ -63,7 +64,7 @@ public final class ApplicationAddresses {
      */
     private volatile boolean besideLoadBalancer = true;
 
-    private volatile IntPredicate ownPorts = port -> false;
+    private volatile LocalEndpoint.@Nullable Finder local;
     private volatile Announced announced =
             new Announced(List.of(LOOPBACK), Set.of(), Set.of(), Map.of(), Instant.now());
 
@@ -119,12 +120,16 @@ public final class ApplicationAddresses {
                 >>> (Long.SIZE - HOST_NUMBER_BITS);
     }
 
-    /**
-     * Sets the ports on which this process serves applications itself. These ports are always reached over loopback.
-     */
-    public void ownPorts(IntPredicate these) {
-        ownPorts = these;
-    }
+/** Sets the directories and Unix sockets of this process, which are identified by loopback addresses. */
+public void setLocalEndpoints(LocalEndpoint.Finder endpoints) { local = endpoints; }
+
+@Override public Optional<LocalEndpoint> find(InetSocketAddress address) {
+LocalEndpoint.Finder endpoints = local;
+return endpoints == null ? Optional.empty() : endpoints.find(address);
+}
+
+private boolean isLocalEndpoint(int port) { return find(new InetSocketAddress(LOOPBACK, port)).isPresent(); }
+
 
     /**
      * Records whether any load balancer runs on this machine.
@@ -207,7 +212,7 @@ public final class ApplicationAddresses {
 
     /** Returns the candidate addresses for a TCP port on this backend, in the order in which to try them. */
     public List<InetSocketAddress> of(int port) {
-        return at(ownPorts.test(port) ? List.of(LOOPBACK) : announced.hosts(), port);
+        return at(isLocalEndpoint(port) ? List.of(LOOPBACK) : announced.hosts(), port);
     }
 
     private static List<InetSocketAddress> at(List<InetAddress> hosts, int port) {
@@ -219,7 +224,7 @@ public final class ApplicationAddresses {
 
     /** Returns whether a tunnel may connect to a TCP port. */
     boolean offers(int port) {
-        return ownPorts.test(port) || (announced.ports().contains(port) && !isAdminPort(port));
+        return isLocalEndpoint(port) || (announced.ports().contains(port) && !isAdminPort(port));
     }
 
     Optional<InetSocketAddress> admin() {

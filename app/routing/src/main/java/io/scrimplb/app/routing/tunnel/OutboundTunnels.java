@@ -1,5 +1,8 @@
 package io.scrimplb.app.routing.tunnel;
 
+import org.jspecify.annotations.Nullable;
+import io.scrimplb.proxy.filter.Responder;
+import io.scrimplb.proxy.h1.ResponderListener;
 import io.scrimplb.app.core.admin.AdminPorts;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.model.problem.Problem;
@@ -44,6 +47,10 @@ public final class OutboundTunnels implements AutoCloseable {
     private final Worker worker = Worker.named("own-tunnels");
     private final TunnelAgent agent;
 
+/** Created on the tunnel thread for the first stream to a directory. */
+private @Nullable ResponderListener directories;
+
+
     /** The addresses of the load balancers in the cluster, by member ID. Guarded by {@code this}. */
     private Map<String, InetSocketAddress> present = Map.of();
 
@@ -63,11 +70,23 @@ public final class OutboundTunnels implements AutoCloseable {
         agent.refuseEndpoints(new AdminPorts(admin)::contains);
     }
 
-    /** Creates the tunnels of a backend, which connect to its applications. */
-    public static OutboundTunnels ofBackend(TunnelPort port, ApplicationAddresses applications) {
-        return new OutboundTunnels(
-                port, asked -> new Destination.Sockets(applications.offered(asked)), applications::admin);
-    }
+/** Creates the tunnels of a backend, which lead to its applications. */
+public OutboundTunnels(TunnelPort port, ApplicationAddresses applications) {
+this.port = port;
+this.agent = new TunnelAgent(port::secure, asked -> destination(asked, applications));
+agent.refuseEndpoints(new AdminPorts(applications::admin)::contains);
+agent.loops().dialer().addLocalEndpoints(applications);
+}
+
+private Destination destination(TunnelTarget asked, ApplicationAddresses applications) {
+List<InetSocketAddress> addresses = applications.offered(asked);
+if (asked.udp() || asked.host() != 0 || addresses.isEmpty() || !(applications.find(addresses.get(0)).orElse(null) instanceof Responder responder)) {
+return new Destination.Sockets(addresses);
+}
+if (directories == null) { directories = new ResponderListener(agent.loops()); }
+return new Destination.Listener(agent.loops().loops().get(0), directories.handlerFor(responder));
+}
+
 
     public synchronized void viewChanged(ClusterView view) {
         Map<String, InetSocketAddress> next = new HashMap<>();
@@ -99,10 +118,7 @@ public final class OutboundTunnels implements AutoCloseable {
         agent.follow(wanted);
     }
 
-    /** Returns whether the TCP connection with the given addresses was opened by one of these tunnels. */
-    public boolean hasDialled(InetSocketAddress from, InetSocketAddress to) {
-        return agent.hasDialled(from, to);
-    }
+
 
     /** Returns whether requests arrive through the tunnels and would be aborted if this process exited. */
     public boolean isInUse() {

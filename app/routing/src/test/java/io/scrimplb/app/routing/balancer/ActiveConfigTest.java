@@ -111,7 +111,7 @@ final class ActiveConfigTest {
                 new ListenDefaults(InetAddress.getLoopbackAddress(), 8080, 8443),
                 control,
                 certificateFiles,
-                new LocalApplications((from, to) -> false, true, Optional.empty(), state -> (name, directory, held) -> {
+                new LocalApplications(Optional.empty(), Optional.empty(), state -> (name, directory, held) -> {
                     throw new AssertionError("no directory is served");
                 }),
                 () -> Set.of());

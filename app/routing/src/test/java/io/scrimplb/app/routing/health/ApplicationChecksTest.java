@@ -1,5 +1,6 @@
 package io.scrimplb.app.routing.health;
 
+import java.util.Optional;
 import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -26,7 +27,7 @@ final class ApplicationChecksTest {
         Semaphore checked = new Semaphore(0);
         int port = RefusingAddress.portForLater();
         HttpServer first = application(port, checked);
-        try (ApplicationChecks checks = new ApplicationChecks((name, ready) -> told.add(name + " " + ready))) {
+        try (ApplicationChecks checks = new ApplicationChecks((name, ready) -> told.add(name + " " + ready), address -> Optional.empty())) {
             checks.follow(Map.of(
                     application(port, "/", "{\"health\":{\"path\":\"/\",\"up\":1}}"),
                     new InetSocketAddress(InetAddress.getLoopbackAddress(), port)));
@@ -55,7 +56,7 @@ final class ApplicationChecksTest {
             exchange.close();
         });
         broken.start();
-        try (ApplicationChecks checks = new ApplicationChecks((name, ready) -> {})) {
+        try (ApplicationChecks checks = new ApplicationChecks((name, ready) -> {}, address -> Optional.empty())) {
             Application blog = application(broken.getAddress().getPort(), "/blog", "{\"filters\":[" + filter + "]}");
             assertThat(checks.checkOnce(blog, broken.getAddress(), true).get().reason())
                     .contains("returned 500");

@@ -42,7 +42,8 @@ public final class UnixSockets {
     /** The longest socket path that Linux accepts. Netty would silently truncate a longer path. */
     private static final int MAX_PATH_BYTES = 107;
 
-    private static final int MAX_RETRIES = 30;
+    /** How often a connection is attempted again while its path {@linkplain #isChanging keeps changing}. */
+public static final int MAX_RETRIES = 30;
     private static final long RETRY_MILLIS = 70;
 
     private static final String CHANGING =
@@ -165,12 +166,15 @@ public final class UnixSockets {
      * @return false if the failure is final
      */
     public static boolean retry(IOException cause, int retries, EventLoop loop, Runnable attempt) {
-        if (retries >= MAX_RETRIES || !CHANGING.equals(cause.getMessage())) {
+        if (retries >= MAX_RETRIES || !isChanging(cause)) {
             return false;
         }
         var unused = loop.schedule(attempt, RETRY_MILLIS, TimeUnit.MILLISECONDS);
         return true;
     }
+
+/** Returns whether {@link #connect} failed because the socket's path changed during the call. */
+public static boolean isChanging(IOException cause) { return CHANGING.equals(cause.getMessage()); }
 
     /** Returns whether a connection failed only because the server's backlog is full. */
     public static boolean isBusy(Throwable cause) {
@@ -178,7 +182,7 @@ public final class UnixSockets {
     }
 
     /**
-     * Implements {@link LocalServer#checkPaths} for one socket. It does not connect, because the application would see
+     * Returns a problem if the socket is missing or may not be used. It does not connect, because the application would see
      * the connection.
      */
     public static Optional<Problem> check(Path socket, AllowedDirs allowed) {
