@@ -1,7 +1,5 @@
 package io.scrimplb.proxy;
 
-import io.scrimplb.proxy.spec.LocalEndpoint;
-import java.util.Optional;
 import io.scrimplb.proxy.balance.EndpointTokens;
 import io.scrimplb.proxy.check.CheckTarget;
 import io.scrimplb.proxy.endpoint.Endpoint;
@@ -19,6 +17,7 @@ import io.scrimplb.proxy.routing.Snapshot;
 import io.scrimplb.proxy.spec.HttpListenerSpec;
 import io.scrimplb.proxy.spec.LimitSpec;
 import io.scrimplb.proxy.spec.ListenerSpec;
+import io.scrimplb.proxy.spec.LocalEndpoint;
 import io.scrimplb.proxy.spec.ProxySpec;
 import io.scrimplb.proxy.spec.RouteSpec;
 import io.scrimplb.proxy.spec.SpecProblem;
@@ -44,6 +43,7 @@ import java.util.HashSet;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -107,7 +107,11 @@ final class CompiledSpec {
      * @param firstFilters filters applied to every request before all other filters
      */
     static CompiledSpec empty(
-            int loops, TlsContextFactory tlsContexts, EndpointTokens tokens, List<RequestFilter> firstFilters, LocalEndpoint.Finder local) {
+            int loops,
+            TlsContextFactory tlsContexts,
+            EndpointTokens tokens,
+            List<RequestFilter> firstFilters,
+            LocalEndpoint.Finder local) {
         return new CompiledSpec(
                 loops,
                 firstFilters,

@@ -1,7 +1,5 @@
 package io.scrimplb.proxy;
 
-import io.scrimplb.proxy.spec.LocalEndpoint;
-import java.util.Optional;
 import io.scrimplb.proxy.balance.EndpointTokens;
 import io.scrimplb.proxy.check.CheckTarget;
 import io.scrimplb.proxy.endpoint.Endpoint;
@@ -13,6 +11,7 @@ import io.scrimplb.proxy.spec.EndpointProtocol;
 import io.scrimplb.proxy.spec.EndpointSpec;
 import io.scrimplb.proxy.spec.EndpointTlsSpec;
 import io.scrimplb.proxy.spec.HealthCheckSpec;
+import io.scrimplb.proxy.spec.LocalEndpoint;
 import io.scrimplb.proxy.spec.RouteSpec;
 import io.scrimplb.proxy.spec.SpecProblem;
 import io.scrimplb.proxy.spec.SpecValidator;
@@ -31,6 +30,7 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -79,10 +79,11 @@ final class CompiledUpstreams {
     }
 
     static CompiledUpstreams none(int loops, TlsContextFactory tlsContexts, EndpointTokens tokens) {
-return none(loops, tlsContexts, tokens, address -> Optional.empty());
-}
+        return none(loops, tlsContexts, tokens, address -> Optional.empty());
+    }
 
-static CompiledUpstreams none(int loops, TlsContextFactory tlsContexts, EndpointTokens tokens, LocalEndpoint.Finder local) {
+    static CompiledUpstreams none(
+            int loops, TlsContextFactory tlsContexts, EndpointTokens tokens, LocalEndpoint.Finder local) {
         UpstreamCompiler compiler = new UpstreamCompiler(loops, tlsContexts, tokens, new ClientRates(), local);
         return new CompiledUpstreams(compiler, Map.of(), Map.of(), Map.of(), List.of(), Set.of(), List.of(), null);
     }

@@ -1,12 +1,12 @@
 package io.scrimplb.proxy;
 
-import io.scrimplb.proxy.spec.LocalEndpoint;
 import io.scrimplb.proxy.balance.EndpointTokens;
 import io.scrimplb.proxy.check.CheckChange;
 import io.scrimplb.proxy.check.CheckResult;
 import io.scrimplb.proxy.check.CheckTarget;
 import io.scrimplb.proxy.check.HealthChecks;
 import io.scrimplb.proxy.check.HealthRequest;
+import io.scrimplb.proxy.spec.LocalEndpoint;
 import io.scrimplb.proxy.spec.SpecProblem;
 import io.scrimplb.proxy.spec.UpstreamSpec;
 import io.scrimplb.proxy.tls.TlsContextFactory;
@@ -64,9 +64,10 @@ public final class LocalHealthChecks implements AutoCloseable {
         });
     }
 
-/** Adds a source of endpoints that are reached without TCP. Call it before any of them is used. */
-public void addLocalEndpoints(LocalEndpoint.Finder finder) { loops.dialer().addLocalEndpoints(finder); }
-
+    /** Adds a source of endpoints that are reached without TCP. Call it before any of them is used. */
+    public void addLocalEndpoints(LocalEndpoint.Finder finder) {
+        loops.dialer().addLocalEndpoints(finder);
+    }
 
     @Override
     public void close() {

@@ -1,6 +1,5 @@
 package io.scrimplb.proxy;
 
-import io.scrimplb.proxy.spec.LocalEndpoint;
 import io.scrimplb.proxy.check.HealthChecks;
 import io.scrimplb.proxy.endpoint.Endpoint;
 import io.scrimplb.proxy.explain.Explainer;
@@ -15,6 +14,7 @@ import io.scrimplb.proxy.routing.ProxyContext;
 import io.scrimplb.proxy.routing.ProxyTrust;
 import io.scrimplb.proxy.routing.Snapshot;
 import io.scrimplb.proxy.spec.ListenerSpec;
+import io.scrimplb.proxy.spec.LocalEndpoint;
 import io.scrimplb.proxy.spec.ProxySpec;
 import io.scrimplb.proxy.spec.SpecProblem;
 import io.scrimplb.proxy.spec.UdpListenerSpec;
@@ -309,9 +309,10 @@ public final class ProxyEngine implements ProxyServer {
         return compiled.rates();
     }
 
-/** Adds a source of endpoints that are reached without TCP. Call it before any of them is used. */
-public void addLocalEndpoints(LocalEndpoint.Finder finder) { loops.dialer().addLocalEndpoints(finder); }
-
+    /** Adds a source of endpoints that are reached without TCP. Call it before any of them is used. */
+    public void addLocalEndpoints(LocalEndpoint.Finder finder) {
+        loops.dialer().addLocalEndpoints(finder);
+    }
 
     /**
      * Returns the endpoints that the proxy refuses to connect to, grouped by application. Addresses are formatted as in

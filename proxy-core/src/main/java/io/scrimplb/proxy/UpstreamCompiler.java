@@ -1,6 +1,5 @@
 package io.scrimplb.proxy;
 
-import io.scrimplb.proxy.spec.LocalEndpoint;
 import io.scrimplb.proxy.balance.Balancer;
 import io.scrimplb.proxy.balance.EndpointTokens;
 import io.scrimplb.proxy.compress.Compressors;
@@ -19,6 +18,7 @@ import io.scrimplb.proxy.spec.EndpointSpec;
 import io.scrimplb.proxy.spec.EndpointTlsSpec;
 import io.scrimplb.proxy.spec.FilterSpec;
 import io.scrimplb.proxy.spec.HealthCheckSpec;
+import io.scrimplb.proxy.spec.LocalEndpoint;
 import io.scrimplb.proxy.spec.SpecProblem;
 import io.scrimplb.proxy.spec.SpecValidator;
 import io.scrimplb.proxy.spec.UpstreamSpec;
@@ -53,15 +53,20 @@ final class UpstreamCompiler {
     private final TlsContextFactory tlsContexts;
     private final EndpointTokens tokens;
     private final ClientRates rates;
-private final LocalEndpoint.Finder local;
+    private final LocalEndpoint.Finder local;
 
     /**
      * @param loops the number of event loops
      * @param tokens generates the endpoint tokens for sticky cookies
      * @param rates the table shared by all rate limits
      */
-    UpstreamCompiler(int loops, TlsContextFactory tlsContexts, EndpointTokens tokens, ClientRates rates, LocalEndpoint.Finder local) {
-this.local = local;
+    UpstreamCompiler(
+            int loops,
+            TlsContextFactory tlsContexts,
+            EndpointTokens tokens,
+            ClientRates rates,
+            LocalEndpoint.Finder local) {
+        this.local = local;
         this.loops = loops;
         this.tlsContexts = tlsContexts;
         this.tokens = tokens;
@@ -120,9 +125,12 @@ this.local = local;
             EndpointState state = old == null ? null : old.state();
             if (state == null) {
                 // An application that merely names the address of a directory must not reach that directory.
-LocalEndpoint own = spec.content().isPresent() ? local.find(spec.address()).orElse(null) : null;
-state = new EndpointState(counters.computeIfAbsent(
-                        Endpoint.label(spec.address()), label -> new EndpointCounters(name, label, loops)), own);
+                LocalEndpoint own =
+                        spec.content().isPresent() ? local.find(spec.address()).orElse(null) : null;
+                state = new EndpointState(
+                        counters.computeIfAbsent(
+                                Endpoint.label(spec.address()), label -> new EndpointCounters(name, label, loops)),
+                        own);
                 state.slowStart(slowStart);
             } else if (state.health().has(EndpointFact.DISABLED) && spec.state() != AdminState.DISABLED) {
                 // The endpoint is being enabled again. Ramp up its traffic slowly, because the application was probably

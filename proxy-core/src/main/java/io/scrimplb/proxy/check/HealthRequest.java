@@ -1,12 +1,7 @@
 package io.scrimplb.proxy.check;
 
-import io.netty.channel.ChannelFuture;
-import io.scrimplb.proxy.spec.LimitSpec;
-import io.scrimplb.proxy.filter.ParsedRequest;
-import io.scrimplb.proxy.http.RequestHead;
-import io.scrimplb.proxy.filter.Responder;
-import io.scrimplb.proxy.transport.SocketApi;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -14,10 +9,14 @@ import io.netty.handler.ssl.ApplicationProtocolNames;
 import io.netty.handler.ssl.SslHandler;
 import io.scrimplb.proxy.endpoint.Endpoint;
 import io.scrimplb.proxy.exchange.RequestWriter;
+import io.scrimplb.proxy.filter.ParsedRequest;
+import io.scrimplb.proxy.filter.Responder;
 import io.scrimplb.proxy.health.BlockedWorkerDetector;
+import io.scrimplb.proxy.http.RequestHead;
 import io.scrimplb.proxy.spec.ConnectionSpec;
 import io.scrimplb.proxy.spec.EndpointProtocol;
 import io.scrimplb.proxy.spec.HealthCheckSpec;
+import io.scrimplb.proxy.spec.LimitSpec;
 import io.scrimplb.proxy.spec.ProxyProtocol;
 import io.scrimplb.proxy.spec.SiteSpec;
 import io.scrimplb.proxy.spec.StatusRange;
@@ -31,6 +30,7 @@ import io.scrimplb.proxy.transport.EventLoops;
 import io.scrimplb.proxy.transport.Loop;
 import io.scrimplb.proxy.transport.Prober;
 import io.scrimplb.proxy.transport.ProxyHeader;
+import io.scrimplb.proxy.transport.SocketApi;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -54,7 +54,7 @@ public final class HealthRequest {
     private @Nullable Future<?> deadline;
     private @Nullable Future<?> waiting;
     private @Nullable Channel channel;
-private @Nullable HealthCall call;
+    private @Nullable HealthCall call;
 
     /**
      * Prepares a health check without starting it.
@@ -78,10 +78,10 @@ private @Nullable HealthCall call;
             return;
         }
         if (loops.dialer().find(endpoint.address()).orElse(null) instanceof Responder responder) {
-ask(responder, loops.api());
-return;
-}
-ChannelHandler handler = new ConnectedHandler();
+            ask(responder, loops.api());
+            return;
+        }
+        ChannelHandler handler = new ConnectedHandler();
         if (connection.protocol() == EndpointProtocol.HTTPS) {
             EndpointTls tls = target.upstream().tls();
             if (tls == null) {
@@ -102,38 +102,46 @@ ChannelHandler handler = new ConnectedHandler();
         if (connection.proxyProtocol() != ProxyProtocol.NONE) {
             handler = Dialer.afterHeader(this::proxyHeader, handler);
         }
-        ChannelFuture connecting = loops.dialer().connect(loop, new Dial(endpoint.address(), timeout, null), handler, this::connectFailed);
-channel = connecting == null ? null : connecting.channel();
-}
+        ChannelFuture connecting =
+                loops.dialer().connect(loop, new Dial(endpoint.address(), timeout, null), handler, this::connectFailed);
+        channel = connecting == null ? null : connecting.channel();
+    }
 
-private void ask(Responder responder, SocketApi api) {
-InetAddress client = InetAddress.getLoopbackAddress();
-byte[] bytes = requestHeadOrEnd(client);
-if (bytes != null) {
-RequestHead head = new RequestHead();
-head.parse(bytes, bytes.length, new LimitSpec(bytes.length, Integer.MAX_VALUE, 1));
-deadline = loop.executor().schedule(this::late, target.check().timeout().toNanos(), TimeUnit.NANOSECONDS);
-call = new HealthCall(this, ParsedRequest.copyOf(head, client, site().secure()), loop.executor(), api);
-call.onClose(this::end);
-call.start(responder);
-}
-}
+    private void ask(Responder responder, SocketApi api) {
+        InetAddress client = InetAddress.getLoopbackAddress();
+        byte[] bytes = requestHeadOrEnd(client);
+        if (bytes != null) {
+            RequestHead head = new RequestHead();
+            head.parse(bytes, bytes.length, new LimitSpec(bytes.length, Integer.MAX_VALUE, 1));
+            deadline = loop.executor()
+                    .schedule(this::late, target.check().timeout().toNanos(), TimeUnit.NANOSECONDS);
+            call = new HealthCall(this, ParsedRequest.copyOf(head, client, site().secure()), loop.executor(), api);
+            call.onClose(this::end);
+            call.start(responder);
+        }
+    }
 
-/** Returns the request to send. If there is none, reports the result, ends the check and returns null. */
-private byte @Nullable [] requestHeadOrEnd(InetAddress client) {
-String path = target.check().path().orElse(null);
-if (path == null || target.upstream().connection().protocol() == EndpointProtocol.RAW) {
-report(CheckResult.PASSED);
-end();
-return null;
-}
-byte[] head = RequestWriter.healthCheck(path, host(), site(), client, target.filters(), target.check().host().isPresent());
-if (head == null) {
-failed("the path or the host is not valid");
-end();
-}
-return head;
-}
+    /** Returns the request to send. If there is none, reports the result, ends the check and returns null. */
+    private byte @Nullable [] requestHeadOrEnd(InetAddress client) {
+        String path = target.check().path().orElse(null);
+        if (path == null || target.upstream().connection().protocol() == EndpointProtocol.RAW) {
+            report(CheckResult.PASSED);
+            end();
+            return null;
+        }
+        byte[] head = RequestWriter.healthCheck(
+                path,
+                host(),
+                site(),
+                client,
+                target.filters(),
+                target.check().host().isPresent());
+        if (head == null) {
+            failed("the path or the host is not valid");
+            end();
+        }
+        return head;
+    }
 
     /**
      * Builds the PROXY protocol header for a health check. A check has no real client, but servers such as gunicorn
@@ -214,7 +222,9 @@ return head;
     }
 
     private void end() {
-if (call != null) { call.end(); }
+        if (call != null) {
+            call.end();
+        }
         if (waiting != null) {
             waiting.cancel(false);
         }
@@ -246,16 +256,18 @@ if (call != null) { call.end(); }
         @Override
         public void channelActive(ChannelHandlerContext ctx) {
             channel = ctx.channel();
-if (reported) {
-// The check ended while its Unix socket was being connected.
-end();
-return;
-}
-byte[] head = requestHeadOrEnd(ownAddress(ctx.channel()).getAddress());
-if (head == null) { return; }
-EndpointProtocol protocol = target.upstream().connection().protocol();
-String path = target.check().path().orElseThrow();
-SslHandler ssl = ctx.pipeline().get(SslHandler.class);
+            if (reported) {
+                // The check ended while its Unix socket was being connected.
+                end();
+                return;
+            }
+            byte[] head = requestHeadOrEnd(ownAddress(ctx.channel()).getAddress());
+            if (head == null) {
+                return;
+            }
+            EndpointProtocol protocol = target.upstream().connection().protocol();
+            String path = target.check().path().orElseThrow();
+            SslHandler ssl = ctx.pipeline().get(SslHandler.class);
             boolean http2 = protocol == EndpointProtocol.H2C
                     || (ssl != null && ApplicationProtocolNames.HTTP_2.equals(ssl.applicationProtocol()));
             ctx.pipeline()

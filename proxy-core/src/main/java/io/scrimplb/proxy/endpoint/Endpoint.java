@@ -1,8 +1,8 @@
 package io.scrimplb.proxy.endpoint;
 
-import io.scrimplb.proxy.spec.LocalEndpoint;
 import io.scrimplb.proxy.spec.ChildSpec;
 import io.scrimplb.proxy.spec.LocalContent;
+import io.scrimplb.proxy.spec.LocalEndpoint;
 import io.scrimplb.proxy.spec.TunnelAddress;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -128,8 +128,10 @@ public final class Endpoint {
      * is labelled with its member's name instead.
      */
     public String shown() {
-LocalEndpoint local = state.local();
-if (local != null) { return local.label(); }
+        LocalEndpoint local = state.local();
+        if (local != null) {
+            return local.label();
+        }
         return TunnelAddress.is(address().getAddress())
                 ? key.member()
                         + (name.isEmpty()

@@ -1,9 +1,9 @@
 package io.scrimplb.proxy.endpoint;
 
-import io.scrimplb.proxy.spec.LocalEndpoint;
 import io.scrimplb.proxy.health.BlockedWorkerDetector;
 import io.scrimplb.proxy.health.ConnectAttemptDelay;
 import io.scrimplb.proxy.health.EndpointHealth;
+import io.scrimplb.proxy.spec.LocalEndpoint;
 import io.scrimplb.proxy.telemetry.EndpointCounters;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -56,15 +56,19 @@ public final class EndpointState {
 
     private final @Nullable LocalEndpoint local;
 
-public EndpointState(EndpointCounters counters) { this(counters, null); }
+    public EndpointState(EndpointCounters counters) {
+        this(counters, null);
+    }
 
-public EndpointState(EndpointCounters counters, @Nullable LocalEndpoint local) {
-this.counters = counters;
-this.local = local;
-}
+    public EndpointState(EndpointCounters counters, @Nullable LocalEndpoint local) {
+        this.counters = counters;
+        this.local = local;
+    }
 
-/** Returns the responder or Unix socket of an endpoint that is reached without TCP, and null otherwise. */
-public @Nullable LocalEndpoint local() { return local; }
+    /** Returns the responder or Unix socket of an endpoint that is reached without TCP, and null otherwise. */
+    public @Nullable LocalEndpoint local() {
+        return local;
+    }
 
     public EndpointCounters counters() {
         return counters;

@@ -1,6 +1,5 @@
 package io.scrimplb.proxy.exchange;
 
-import io.scrimplb.proxy.http.ForwardedClient;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
@@ -15,6 +14,7 @@ import io.scrimplb.proxy.filter.RequestInfo;
 import io.scrimplb.proxy.filter.Responder;
 import io.scrimplb.proxy.health.Outcome;
 import io.scrimplb.proxy.http.BodyStart;
+import io.scrimplb.proxy.http.ForwardedClient;
 import io.scrimplb.proxy.http.HeaderLines;
 import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.http.MalformedBodyException;
@@ -139,10 +139,10 @@ public final class Exchange {
         progress.begin(now());
         accounting.begin(from, head, facts, startNanos, proxies());
         boolean mayStart = ticket.begin(from.pacer());
-if (isFromLoadBalancer()) {
-respondUnchanged(head, in);
-return;
-}
+        if (isFromLoadBalancer()) {
+            respondUnchanged(head, in);
+            return;
+        }
         dispatch(filtersFor(head).begin(mayStart), head, in);
         if (!mayStart) {
             ticket.enqueue();
@@ -150,27 +150,31 @@ return;
     }
 
     /** Returns whether a load balancer has already routed and filtered this request, and enforces its timeouts. */
-private boolean isFromLoadBalancer() { return client().listener().responder() != null; }
+    private boolean isFromLoadBalancer() {
+        return client().listener().responder() != null;
+    }
 
-private void respondUnchanged(RequestHead head, ByteBuf in) {
-request.begin(head, false);
-request.headBuffer().clear();
-head.copyTo(request.headBuffer());
-try { request.put(in, client().alloc()); } catch (MalformedBodyException e) {
-reply(e.reply());
-return;
-}
-sendTo(Objects.requireNonNull(client().listener().responder()));
-}
+    private void respondUnchanged(RequestHead head, ByteBuf in) {
+        request.begin(head, false);
+        request.headBuffer().clear();
+        head.copyTo(request.headBuffer());
+        try {
+            request.put(in, client().alloc());
+        } catch (MalformedBodyException e) {
+            reply(e.reply());
+            return;
+        }
+        sendTo(Objects.requireNonNull(client().listener().responder()));
+    }
 
-private void sendTo(Responder responder) {
-facts.responder = responder;
-endpointBytes = 0;
-send(Objects.requireNonNull(pool.responders).apply(this));
-charge();
-}
+    private void sendTo(Responder responder) {
+        facts.responder = responder;
+        endpointBytes = 0;
+        send(Objects.requireNonNull(pool.responders).apply(this));
+        charge();
+    }
 
-private void useLatestSnapshot() {
+    private void useLatestSnapshot() {
         snapshot = resources.context().snapshot();
         trusted = client().peer().trusted(snapshot().trusted(client().listener()));
     }
@@ -302,7 +306,7 @@ private void useLatestSnapshot() {
             return;
         }
         if (responder != null) {
-sendTo(responder);
+            sendTo(responder);
             return;
         }
         boolean encrypted = upstream.connection().protocol() == EndpointProtocol.HTTPS;
@@ -407,8 +411,10 @@ sendTo(responder);
 
     /** Returns a copy of the request head, together with the client's address and whether the client uses TLS. */
     RequestInfo describe(RequestHead head) {
-        boolean secure = isFromLoadBalancer() ? ForwardedClient.cameByHttps(head) : client().peer().secure();
-return ParsedRequest.copyOf(head, accounting.clientAddress(), secure);
+        boolean secure = isFromLoadBalancer()
+                ? ForwardedClient.cameByHttps(head)
+                : client().peer().secure();
+        return ParsedRequest.copyOf(head, accounting.clientAddress(), secure);
     }
 
     // ---- Finding an endpoint
@@ -456,11 +462,11 @@ return ParsedRequest.copyOf(head, accounting.clientAddress(), secure);
             return;
         }
         if (chosen.state().local() instanceof Responder responder) {
-search.reused(chosen);
-sendTo(responder);
-return;
-}
-EndpointStream idle =
+            search.reused(chosen);
+            sendTo(responder);
+            return;
+        }
+        EndpointStream idle =
                 search.needsNewConnection() ? null : connector().reuse(chosen, this, search.maxIdleNanos());
         if (idle == null) {
             connect(chosen);
@@ -794,7 +800,9 @@ EndpointStream idle =
     /** Checks the deadlines. Called at every sweep of the event loop. */
     public void sweep(long nowNanos) {
         accounting.lasts();
-if (isFromLoadBalancer()) { return; }
+        if (isFromLoadBalancer()) {
+            return;
+        }
         Exchange asking = runningSubrequest();
         if (asking != null && asking.client instanceof SubrequestStream question) {
             LocalReply exceeded = question.exceededLimit(nowNanos);

@@ -83,7 +83,9 @@ public final class ExchangeRecord {
         open = true;
         request.take(head, resources.context().accessLog().enabled());
         InetAddress peer = from.peer().inet();
-        address = from.listener().responder() == null ? ForwardedClient.of(head, trusted, peer) : ForwardedClient.namedByLoadBalancer(head, peer);
+        address = from.listener().responder() == null
+                ? ForwardedClient.of(head, trusted, peer)
+                : ForwardedClient.namedByLoadBalancer(head, peer);
         forwarded = !address.equals(peer);
         resources.context().begun(resources.loop().index());
     }

@@ -1,15 +1,15 @@
 package io.scrimplb.proxy.exchange;
 
-import io.scrimplb.proxy.endpoint.Endpoint;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.EventLoop;
 import io.netty.util.ReferenceCountUtil;
+import io.scrimplb.proxy.endpoint.Endpoint;
 import io.scrimplb.proxy.endpoint.EndpointState;
 import io.scrimplb.proxy.filter.RequestInfo;
 import io.scrimplb.proxy.filter.Responder;
+import io.scrimplb.proxy.http.EncodedHead;
 import io.scrimplb.proxy.http.HeadBuffer;
-import io.scrimplb.proxy.http.HttpHeader;
 import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.http.MalformedBodyException;
 import io.scrimplb.proxy.http.MessageBody;
@@ -22,7 +22,6 @@ import io.scrimplb.proxy.transport.SocketApi;
 import io.scrimplb.proxy.transport.TightAllocator;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -50,12 +49,11 @@ public final class ResponderStream implements EndpointStream {
     private final SocketApi socketApi;
     private final Responder responder;
 
-/** The endpoint that the responder stands for, or null if a filter or a listener has chosen the responder. */
-private final @Nullable Endpoint endpoint;
+    /** The endpoint that the responder stands for, or null if a filter or a listener has chosen the responder. */
+    private final @Nullable Endpoint endpoint;
 
-/** Removes the chunked encoding of a body that was prepared for an HTTP/1.1 endpoint; otherwise null. */
-private @Nullable MessageBody chunks;
-
+    /** Removes the chunked encoding of a body that was prepared for an HTTP/1.1 endpoint; otherwise null. */
+    private @Nullable MessageBody chunks;
 
     private final RequestInfo info;
     private final long infoBytes;
@@ -96,11 +94,11 @@ private @Nullable MessageBody chunks;
         info = exchange.describe(head);
         infoBytes = 2L * length + (long) HEADER_FOOTPRINT * head.lines.count;
         continueDue = head.expectsContinue;
-endpoint = exchange.search().attempt().endpoint();
-if (head.lines.chunked && !request.unframed()) {
-chunks = new MessageBody();
-chunks.chunked(false, false, false);
-}
+        endpoint = exchange.search().attempt().endpoint();
+        if (head.lines.chunked && !request.unframed()) {
+            chunks = new MessageBody();
+            chunks.chunked(false, false, false);
+        }
     }
 
     private void turn(Runnable task) {
@@ -182,7 +180,9 @@ chunks.chunked(false, false, false);
         body(
                 Unpooled.wrappedBuffer(first.array(), request.headLength(), first.length() - request.headLength()),
                 request.done());
-        if (endpoint == null) { request.drop(); }
+        if (endpoint == null) {
+            request.drop();
+        }
         Responder.Call call = new ResponderCall();
         call.execute(() -> {
             if (exchange != null) {
@@ -193,7 +193,7 @@ chunks.chunked(false, false, false);
 
     @Override
     public void body(ByteBuf received, boolean last) {
-ByteBuf part = chunks == null ? received : decode(chunks, received);
+        ByteBuf part = chunks == null ? received : decode(chunks, received);
         try {
             if (part.isReadable()) {
                 if (unread.capacity() == 0) {
@@ -209,12 +209,16 @@ ByteBuf part = chunks == null ? received : decode(chunks, received);
     }
 
     private static ByteBuf decode(MessageBody chunks, ByteBuf encoded) {
-try { return Objects.requireNonNullElse(chunks.take(encoded, TightAllocator.INSTANCE), Unpooled.EMPTY_BUFFER); }
-catch (MalformedBodyException e) { throw new IllegalStateException("the exchange has passed on an invalid chunk", e); }
-finally { encoded.release(); }
-}
+        try {
+            return Objects.requireNonNullElse(chunks.take(encoded, TightAllocator.INSTANCE), Unpooled.EMPTY_BUFFER);
+        } catch (MalformedBodyException e) {
+            throw new IllegalStateException("the exchange has passed on an invalid chunk", e);
+        } finally {
+            encoded.release();
+        }
+    }
 
-@Override
+    @Override
     public void bodyEnd(byte[] trailers) {
         body(Unpooled.EMPTY_BUFFER, true);
     }
@@ -266,13 +270,17 @@ finally { encoded.release(); }
         settle();
     }
 
-/** Always returns true unless the responder is an endpoint, because there is nowhere else to retry the request. */
-@Override public boolean answering() { return endpoint == null || headSent; }
+    /** Always returns true unless the responder is an endpoint, because there is nowhere else to retry the request. */
+    @Override
+    public boolean answering() {
+        return endpoint == null || headSent;
+    }
 
-
-/** Returns true, because a responder never waits for a new connection to be accepted. */
-@Override public boolean reused() { return true; }
-
+    /** Returns true, because a responder never waits for a new connection to be accepted. */
+    @Override
+    public boolean reused() {
+        return true;
+    }
 
     @Override
     public HostSilence hostSilence() {
@@ -281,7 +289,8 @@ finally { encoded.release(); }
 
     @Override
     public EndpointState endpoint() {
-        return Objects.requireNonNull(endpoint, "the responder is not an endpoint of an upstream").state();
+        return Objects.requireNonNull(endpoint, "the responder is not an endpoint of an upstream")
+                .state();
     }
 
     /** The view of this stream that is passed to the responder. */
@@ -323,18 +332,20 @@ finally { encoded.release(); }
             Objects.requireNonNull(reply);
             if (exchange != null) {
                 if (endpoint != null && !headSent) {
-exchange.search().attempt().responded(reply.status(), exchange.request().endNanos(), info.client());
-}
-exchange.fail(reply);
+                    exchange.search()
+                            .attempt()
+                            .responded(reply.status(), exchange.request().endNanos(), info.client());
+                }
+                exchange.fail(reply);
             }
         }
 
         @Override
-        public void sendHead(int status, List<HttpHeader> headers, long contentLength) {
+        public void sendHead(EncodedHead encoded) {
             checkTurn();
             check(!headSent, "the response head has already been sent");
             ResponseHead head = resources.responseHead();
-            head.set(status, headers, contentLength);
+            head.set(encoded);
             headSent = true;
             if (exchange != null) {
                 exchange.responseHead(head, response);

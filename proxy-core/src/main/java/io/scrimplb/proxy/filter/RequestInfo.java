@@ -2,6 +2,7 @@ package io.scrimplb.proxy.filter;
 
 import io.scrimplb.proxy.http.HttpHeader;
 import java.net.InetAddress;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
@@ -31,5 +32,16 @@ public record RequestInfo(
     /** Returns the first value of a header. The name is case-insensitive. */
     public Optional<String> header(String name) {
         return HttpHeader.first(headers, name);
+    }
+
+    /** Returns the values of all headers with the given name, which is case-insensitive. */
+    public List<String> values(String name) {
+        List<String> values = new ArrayList<>();
+        for (HttpHeader header : headers) {
+            if (header.is(name)) {
+                values.add(header.value());
+            }
+        }
+        return values;
     }
 }

@@ -2,6 +2,7 @@ package io.scrimplb.proxy.filter;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.EventLoop;
+import io.scrimplb.proxy.http.EncodedHead;
 import io.scrimplb.proxy.http.HttpHeader;
 import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.spec.FilterSpec;
@@ -73,7 +74,12 @@ public interface Responder extends FilterSpec {
          * @throws IllegalArgumentException if the status or headers would be invalid for a {@link LocalReply}
          * @throws IllegalStateException if the head has already been sent
          */
-        void sendHead(int status, List<HttpHeader> headers, long contentLength);
+        default void sendHead(int status, List<HttpHeader> headers, long contentLength) {
+            sendHead(new EncodedHead(status, headers, contentLength));
+        }
+
+        /** Starts a streamed response with a head that has been encoded in advance. */
+        void sendHead(EncodedHead head);
 
         /**
          * Sends a copy of the buffer's remaining bytes without changing its position. Write a few tens of KiB at a

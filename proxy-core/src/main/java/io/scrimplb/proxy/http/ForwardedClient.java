@@ -49,15 +49,17 @@ public final class ForwardedClient {
         return client == null ? peer : client;
     }
 
-/**
- * Returns the client that one of our own load balancers has determined. If a filter has removed {@code X-Real-IP},
- * this is the last entry of {@code X-Forwarded-For}, which is the only entry that a client cannot forge.
- */
-public static InetAddress namedByLoadBalancer(RequestHead head, InetAddress peer) {
-InetAddress client = named(head.lines, HeaderField.X_REAL_IP, TrustedNetworks.NONE);
-if (client == null) { client = named(head.lines, HeaderField.X_FORWARDED_FOR, TrustedNetworks.NONE); }
-return client == null ? peer : client;
-}
+    /**
+     * Returns the client that one of our own load balancers has determined. If a filter has removed {@code X-Real-IP},
+     * this is the last entry of {@code X-Forwarded-For}, which is the only entry that a client cannot forge.
+     */
+    public static InetAddress namedByLoadBalancer(RequestHead head, InetAddress peer) {
+        InetAddress client = named(head.lines, HeaderField.X_REAL_IP, TrustedNetworks.NONE);
+        if (client == null) {
+            client = named(head.lines, HeaderField.X_FORWARDED_FOR, TrustedNetworks.NONE);
+        }
+        return client == null ? peer : client;
+    }
 
     /** Finds the client address in the headers of the given kind. Returns null if there are no such headers. */
     private static @Nullable InetAddress named(HeaderLines lines, int kind, TrustedNetworks trusted) {

@@ -193,9 +193,11 @@ public final class RequestHead {
     }
 
     /** Appends the head exactly as it was received. */
-public void copyTo(HeadBuffer out) { out.put(bytes, 0, length); }
+    public void copyTo(HeadBuffer out) {
+        out.put(bytes, 0, length);
+    }
 
-private int requestLine(int length) {
+    private int requestLine(int length) {
         int at = 0;
         while (Ascii.isToken(bytes[at])) {
             at++;

@@ -1,7 +1,6 @@
 package io.scrimplb.proxy.http;
 
 import java.nio.charset.StandardCharsets;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -180,17 +179,10 @@ public final class ResponseHead {
     /**
      * Initializes this head for a final response that the proxy generates itself.
      *
-     * @param contentLength the body size in bytes, or a negative value if unknown
-     * @throws IllegalArgumentException if the status or headers would be invalid for a {@link LocalReply}
+     * @throws IllegalArgumentException if the head has too many lines
      */
-    public void set(int finalStatus, List<HttpHeader> headers, long contentLength) {
-        LocalReply.check(finalStatus, headers);
-        StringBuilder text = new StringBuilder("HTTP/1.1 ").append(LocalReply.statusText(finalStatus));
-        headers.forEach(header -> text.append("\r\n").append(header));
-        if (contentLength >= 0) {
-            text.append("\r\nContent-Length: ").append(contentLength);
-        }
-        byte[] head = text.append("\r\n\r\n").toString().getBytes(StandardCharsets.ISO_8859_1);
+    public void set(EncodedHead encoded) {
+        byte[] head = encoded.toBytes();
         String fault = parse(head, head.length);
         if (fault != null) {
             throw new IllegalArgumentException(fault);

@@ -19,7 +19,7 @@ public final class ListenerHandle {
     private final int port;
     private final ListenerCounters counters;
     private final @Nullable String version;
-private final @Nullable Responder responder;
+    private final @Nullable Responder responder;
     private volatile boolean retired;
     private volatile boolean http3;
     private long retiredNanos;
@@ -34,14 +34,17 @@ private final @Nullable Responder responder;
      *     ordinary clients
      */
     public ListenerHandle(String name, int port, ListenerCounters counters, @Nullable String version) {
-this(name, port, counters, version, null);
-}
+        this(name, port, counters, version, null);
+    }
 
-/** Creates a handle for connections on which load balancers forward requests to a responder. */
-public ListenerHandle(ListenerCounters counters, Responder responder) { this("", 0, counters, null, responder); }
+    /** Creates a handle for connections on which load balancers forward requests to a responder. */
+    public ListenerHandle(ListenerCounters counters, Responder responder) {
+        this("", 0, counters, null, responder);
+    }
 
-private ListenerHandle(String name, int port, ListenerCounters counters, @Nullable String version, @Nullable Responder responder) {
-this.responder = responder;
+    private ListenerHandle(
+            String name, int port, ListenerCounters counters, @Nullable String version, @Nullable Responder responder) {
+        this.responder = responder;
         this.version = version;
         this.name = name;
         this.port = port;
@@ -61,8 +64,10 @@ this.responder = responder;
         return counters;
     }
 
-/** Returns the responder that answers all requests, or null if requests are routed and filtered. */
-public @Nullable Responder responder() { return responder; }
+    /** Returns the responder that answers all requests, or null if requests are routed and filtered. */
+    public @Nullable Responder responder() {
+        return responder;
+    }
 
     /** Returns whether the listener serves parent load balancers instead of clients. */
     public boolean forParents() {

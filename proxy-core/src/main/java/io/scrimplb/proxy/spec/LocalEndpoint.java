@@ -2,6 +2,7 @@ package io.scrimplb.proxy.spec;
 
 import java.net.InetSocketAddress;
 import java.util.Optional;
+
 /**
  * An endpoint that this process reaches without TCP. An implementation is either a {@code Responder}, which answers
  * requests on their own event loop, or a {@code UnixEndpoint}. The endpoint's address only identifies it. Thread-safe.

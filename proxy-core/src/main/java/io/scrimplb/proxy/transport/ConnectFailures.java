@@ -35,10 +35,10 @@ public final class ConnectFailures {
         return String.valueOf(cause.getMessage()).contains("Cannot assign requested address");
     }
 
-/** Returns whether connecting failed because this process has too many open files. */
-public static boolean noFileDescriptor(Throwable cause) {
-return String.valueOf(cause.getMessage()).toLowerCase(Locale.ROOT).contains("too many open files");
-}
+    /** Returns whether connecting failed because this process has too many open files. */
+    public static boolean noFileDescriptor(Throwable cause) {
+        return String.valueOf(cause.getMessage()).toLowerCase(Locale.ROOT).contains("too many open files");
+    }
 
     /** If the failure has a known cause on this machine, describes the cause and the fix. Otherwise returns null. */
     static @Nullable String remedy(Throwable cause) {
@@ -48,6 +48,8 @@ return String.valueOf(cause.getMessage()).toLowerCase(Locale.ROOT).contains("too
         if (noLocalPort(cause)) {
             return "no local port is free; widen the sysctl net.ipv4.ip_local_port_range or add endpoints";
         }
-        return noFileDescriptor(cause) ? "too many open files; raise the limit (ulimit -n) or lower limits.connections" : null;
+        return noFileDescriptor(cause)
+                ? "too many open files; raise the limit (ulimit -n) or lower limits.connections"
+                : null;
     }
 }

@@ -1,12 +1,5 @@
 package io.scrimplb.proxy.transport;
 
-import java.util.concurrent.CompletableFuture;
-import io.netty.channel.ConnectTimeoutException;
-import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.Future;
-import java.util.List;
-import io.scrimplb.proxy.spec.LocalEndpoint;
-import java.util.Optional;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelException;
@@ -19,9 +12,11 @@ import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.ChannelPromise;
+import io.netty.channel.ConnectTimeoutException;
 import io.netty.channel.epoll.EpollDatagramChannel;
 import io.netty.channel.socket.DatagramChannel;
 import io.scrimplb.proxy.endpoint.Endpoint;
+import io.scrimplb.proxy.spec.LocalEndpoint;
 import io.scrimplb.proxy.spec.TunnelAddress;
 import java.io.IOException;
 import java.net.ConnectException;
@@ -29,9 +24,14 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
@@ -93,10 +93,8 @@ public final class Dialer implements LocalEndpoint.Finder {
 
     private volatile long verdictsNanos = System.nanoTime();
 
-    
-
     private final List<LocalEndpoint.Finder> finders = new CopyOnWriteArrayList<>();
-private volatile @Nullable Tunnels tunnels;
+    private volatile @Nullable Tunnels tunnels;
     private volatile Predicate<InetSocketAddress> adminAddresses = endpoint -> false;
 
     Dialer(SocketApi api) {
@@ -108,17 +106,21 @@ private volatile @Nullable Tunnels tunnels;
         tunnels = these;
     }
 
-/** Adds a source of endpoints that are reached without TCP. */
-public void addLocalEndpoints(LocalEndpoint.Finder finder) { finders.add(finder); }
+    /** Adds a source of endpoints that are reached without TCP. */
+    public void addLocalEndpoints(LocalEndpoint.Finder finder) {
+        finders.add(finder);
+    }
 
-@Override
-public Optional<LocalEndpoint> find(InetSocketAddress address) {
-for (LocalEndpoint.Finder finder : finders) {
-Optional<LocalEndpoint> found = finder.find(address);
-if (found.isPresent()) { return found; }
-}
-return Optional.empty();
-}
+    @Override
+    public Optional<LocalEndpoint> find(InetSocketAddress address) {
+        for (LocalEndpoint.Finder finder : finders) {
+            Optional<LocalEndpoint> found = finder.find(address);
+            if (found.isPresent()) {
+                return found;
+            }
+        }
+        return Optional.empty();
+    }
 
     /**
      * Sets the test for admin addresses. The dialer refuses to connect to such addresses. The test runs on an event
@@ -153,14 +155,14 @@ return Optional.empty();
      * @param failed called on the loop with the cause if connecting fails
      * @return the attempt, or null for a Unix socket, which has no channel until it is connected
      */
-public @Nullable ChannelFuture connect(Loop loop, Dial dial, ChannelHandler handler, Consumer<Throwable> failed) {
+    public @Nullable ChannelFuture connect(Loop loop, Dial dial, ChannelHandler handler, Consumer<Throwable> failed) {
         byte[] header = dial.header();
         ChannelHandler first = header == null ? handler : afterHeader(channel -> header, handler);
         if (find(dial.endpoint()).orElse(null) instanceof UnixEndpoint socket) {
-connectUnix(loop, socket, dial.timeout(), first, failed);
-return null;
-}
-Tunnels through = tunnelsTo(dial.endpoint());
+            connectUnix(loop, socket, dial.timeout(), first, failed);
+            return null;
+        }
+        Tunnels through = tunnelsTo(dial.endpoint());
         Bootstrap client = through == null
                 ? sockets(loop, dial.timeout(), socket -> limitKernelBuffers(loop, socket, dial.endpoint()))
                 : streams(through, loop, dial.timeout());
@@ -175,33 +177,46 @@ Tunnels through = tunnelsTo(dial.endpoint());
             } else if (through == null) {
                 Channel socket = connecting.channel();
                 open.put(socket, dial.endpoint());
-socket.closeFuture().addListener(closed -> open.remove(socket));
+                socket.closeFuture().addListener(closed -> open.remove(socket));
             }
         });
         return connecting;
     }
 
-private void connectUnix(Loop loop, UnixEndpoint socket, Duration timeout, ChannelHandler handler, Consumer<Throwable> failed) {
-CompletableFuture<Channel> result = new CompletableFuture<>();
-Future<?> deadline = loop.executor().schedule(() -> result.completeExceptionally(new ConnectTimeoutException("connection timed out")), millis(timeout), TimeUnit.MILLISECONDS);
-var unused = result.whenCompleteAsync((channel, cause) -> {
-loop.tick();
-deadline.cancel(false);
-if (cause == null) { activate(loop, channel, handler, failed); } else { failed.accept(cause); }
-}, loop.executor());
-socket.connect(api, result);
-}
+    private void connectUnix(
+            Loop loop, UnixEndpoint socket, Duration timeout, ChannelHandler handler, Consumer<Throwable> failed) {
+        CompletableFuture<Channel> result = new CompletableFuture<>();
+        Future<?> deadline = loop.executor()
+                .schedule(
+                        () -> result.completeExceptionally(new ConnectTimeoutException("connection timed out")),
+                        millis(timeout),
+                        TimeUnit.MILLISECONDS);
+        var unused = result.whenCompleteAsync(
+                (channel, cause) -> {
+                    loop.tick();
+                    deadline.cancel(false);
+                    if (cause == null) {
+                        activate(loop, channel, handler, failed);
+                    } else {
+                        failed.accept(cause);
+                    }
+                },
+                loop.executor());
+        socket.connect(api, result);
+    }
 
-/** Registers a channel that is already connected, with the same options as in {@link #sockets}. */
-private static void activate(Loop loop, Channel channel, ChannelHandler handler, Consumer<Throwable> failed) {
-EventLoops.limitBuffers(channel);
-channel.config().setAutoClose(false);
-loop.memory().watch(channel);
-channel.pipeline().addLast(handler);
-loop.listen(loop.executor().register(channel), done -> {
-if (!done.isSuccess()) { failed.accept(done.cause()); }
-});
-}
+    /** Registers a channel that is already connected, with the same options as in {@link #sockets}. */
+    private static void activate(Loop loop, Channel channel, ChannelHandler handler, Consumer<Throwable> failed) {
+        EventLoops.limitBuffers(channel);
+        channel.config().setAutoClose(false);
+        loop.memory().watch(channel);
+        channel.pipeline().addLast(handler);
+        loop.listen(loop.executor().register(channel), done -> {
+            if (!done.isSuccess()) {
+                failed.accept(done.cause());
+            }
+        });
+    }
 
     /**
      * Opens the link for a UDP flow. Must be called on the loop.
@@ -302,8 +317,6 @@ if (!done.isSuccess()) { failed.accept(done.cause()); }
         own.channel().pipeline().fireExceptionCaught(new ConnectException("it is a UDP port of this load balancer"));
         return true;
     }
-
-
 
     /**
      * Closes all sockets to the given endpoints, even if they are in use. Does not block, and may be called from any
@@ -428,21 +441,23 @@ if (!done.isSuccess()) { failed.accept(done.cause()); }
         }
 
         /** Writes at once to a connected channel, on which a TLS handler would not wait for {@code channelActive}. */
-@Override
-public void handlerAdded(ChannelHandlerContext ctx) {
-if (ctx.channel().isActive()) { writeHeader(ctx); }
-}
+        @Override
+        public void handlerAdded(ChannelHandlerContext ctx) {
+            if (ctx.channel().isActive()) {
+                writeHeader(ctx);
+            }
+        }
 
-@Override
-public void channelActive(ChannelHandlerContext ctx) {
-writeHeader(ctx);
-ctx.fireChannelActive();
-}
+        @Override
+        public void channelActive(ChannelHandlerContext ctx) {
+            writeHeader(ctx);
+            ctx.fireChannelActive();
+        }
 
-private void writeHeader(ChannelHandlerContext ctx) {
-byte[] bytes = header.apply(ctx.channel());
-ctx.writeAndFlush(ctx.alloc().directBuffer(bytes.length).writeBytes(bytes));
-ctx.pipeline().remove(this);
-}
+        private void writeHeader(ChannelHandlerContext ctx) {
+            byte[] bytes = header.apply(ctx.channel());
+            ctx.writeAndFlush(ctx.alloc().directBuffer(bytes.length).writeBytes(bytes));
+            ctx.pipeline().remove(this);
+        }
     }
 }

@@ -1,7 +1,7 @@
 package io.scrimplb.proxy.transport;
 
-import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.Channel;
+import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.unix.Socket;
 import io.netty.channel.unix.UnixChannel;
 import java.io.IOException;

@@ -1,10 +1,10 @@
 package io.scrimplb.proxy.transport;
 
-import io.scrimplb.proxy.spec.LocalEndpoint;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ConnectTimeoutException;
+import io.scrimplb.proxy.spec.LocalEndpoint;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetSocketAddress;
@@ -124,11 +124,11 @@ public final class Prober {
 
     private void dial(InetSocketAddress endpoint, Duration timeout, Consumer<Result> answer) {
         LocalEndpoint local = dialer.find(endpoint).orElse(null);
-if (local != null && !(local instanceof UnixEndpoint)) {
-answer.accept(Result.LISTENING);
-return;
-}
-List<Consumer<Result>> callers = pending.computeIfAbsent(endpoint, address -> new ArrayList<>());
+        if (local != null && !(local instanceof UnixEndpoint)) {
+            answer.accept(Result.LISTENING);
+            return;
+        }
+        List<Consumer<Result>> callers = pending.computeIfAbsent(endpoint, address -> new ArrayList<>());
         callers.add(answer);
         ChannelHandler closing = new ChannelInboundHandlerAdapter() {
             @Override

@@ -26,6 +26,11 @@ public final class TightAllocator extends AbstractByteBufAllocator {
      */
     private static final int POOLED_BYTES = 1024;
 
+    /** The sizes for {@link #affordableReadBytes}. The largest still fits in the CPU's L2 cache. */
+    private static final int LARGE_READ_BYTES = 256 * 1024;
+
+    private static final int SMALL_READ_BYTES = 12 * 1024;
+
     private final long pooledBelow;
 
     /** @param pooledBelow the direct memory usage, in bytes, below which the pools are used */
@@ -37,6 +42,18 @@ public final class TightAllocator extends AbstractByteBufAllocator {
     /** Returns the total size of this process's live, unpooled direct buffers. */
     static long unpooledBytes() {
         return UnpooledByteBufAllocator.DEFAULT.metric().usedDirectMemory();
+    }
+
+    /**
+     * Returns how many bytes to read from a file at once. Large reads need less CPU time, but a slow client can tie up a
+     * whole read, so the size decreases as direct memory fills up.
+     */
+    public static int affordableReadBytes() {
+        long used = unpooledBytes();
+        if (used < MemoryBudget.DIRECT_BYTES / 8) {
+            return LARGE_READ_BYTES;
+        }
+        return used < MemoryBudget.DIRECT_BYTES / 4 ? ReceiveBuffer.BYTES : SMALL_READ_BYTES;
     }
 
     /** Returns whether a buffer is at least three quarters full. Such a buffer is not worth shrinking. */

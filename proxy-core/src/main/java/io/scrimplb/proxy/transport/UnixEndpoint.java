@@ -1,8 +1,9 @@
 package io.scrimplb.proxy.transport;
 
 import io.netty.channel.Channel;
-import java.util.concurrent.CompletableFuture;
 import io.scrimplb.proxy.spec.LocalEndpoint;
+import java.util.concurrent.CompletableFuture;
+
 /** An application that listens on a Unix socket. Thread-safe. */
 public interface UnixEndpoint extends LocalEndpoint {
     /**

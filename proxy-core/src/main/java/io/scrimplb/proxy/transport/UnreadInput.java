@@ -1,14 +1,14 @@
 package io.scrimplb.proxy.transport;
 
-import io.netty.channel.epoll.EpollDomainSocketChannel;
-import io.netty.channel.socket.nio.NioDomainSocketChannel;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelException;
 import io.netty.channel.epoll.EpollChannelOption;
+import io.netty.channel.epoll.EpollDomainSocketChannel;
 import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.nio.AbstractNioChannel;
 import io.netty.channel.socket.nio.NioChannelOption;
+import io.netty.channel.socket.nio.NioDomainSocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.channel.unix.Socket;
 import io.netty.channel.unix.UnixChannel;
@@ -67,10 +67,10 @@ public final class UnreadInput {
      * @return false if the ACK cannot be sent, in which case the connection must not be reused
      */
     public static boolean solicit(Channel channel) {
-if (channel instanceof EpollDomainSocketChannel || channel instanceof NioDomainSocketChannel) {
-// A Unix socket never holds data back.
-return true;
-}
+        if (channel instanceof EpollDomainSocketChannel || channel instanceof NioDomainSocketChannel) {
+            // A Unix socket never holds data back.
+            return true;
+        }
         try {
             if (channel instanceof EpollSocketChannel) {
                 return channel.config().setOption(EpollChannelOption.TCP_QUICKACK, true);

@@ -220,16 +220,22 @@ final class AgentConnection extends TunnelConnection {
             refuse(streamId, otherwise);
             return;
         }
-        loops.dialer().connect(loop, new Dial(addresses.get(0), CONNECT, null), new Application(streamId, addresses.get(0)), cause -> {
-            // Try the next address. If any address refuses the connection, that becomes the error to report. A timeout
-            // says less, since the address (::1, for example) may not exist on this host.
-            boolean silent = otherwise != TunnelConnectError.REFUSED
-                    && Prober.Result.of(cause).isSilent();
-            connect(
-                    streamId,
-                    addresses.subList(1, addresses.size()),
-                    silent ? TunnelConnectError.SILENT : TunnelConnectError.REFUSED);
-        });
+        loops.dialer()
+                .connect(
+                        loop,
+                        new Dial(addresses.get(0), CONNECT, null),
+                        new Application(streamId, addresses.get(0)),
+                        cause -> {
+                            // Try the next address. If any address refuses the connection, that becomes the error to
+                            // report. A timeout
+                            // says less, since the address (::1, for example) may not exist on this host.
+                            boolean silent = otherwise != TunnelConnectError.REFUSED
+                                    && Prober.Result.of(cause).isSilent();
+                            connect(
+                                    streamId,
+                                    addresses.subList(1, addresses.size()),
+                                    silent ? TunnelConnectError.SILENT : TunnelConnectError.REFUSED);
+                        });
     }
 
     /** Returns the stream, or null if the load balancer has abandoned it. */
@@ -260,8 +266,8 @@ final class AgentConnection extends TunnelConnection {
 
         private final InetSocketAddress address;
 
-Application(int streamId, InetSocketAddress address) {
-this.address = address;
+        Application(int streamId, InetSocketAddress address) {
+            this.address = address;
             this.streamId = streamId;
         }
 

@@ -102,9 +102,10 @@ public final class TunnelAgent implements AutoCloseable {
         loops.dialer().refuse(adminAddresses);
     }
 
-/** Returns the tunnel thread with its dialer and memory budget, so that streams can be served on it. */
-public EventLoops loops() { return loops; }
-
+    /** Returns the tunnel thread with its dialer and memory budget, so that streams can be served on it. */
+    public EventLoops loops() {
+        return loops;
+    }
 
     /**
      * Sets the load balancers to connect to, without blocking. Connections to removed load balancers stay open until

@@ -35,7 +35,7 @@ final class OwnApplications implements Announcer.Audience, MembershipEvents, Fea
 
     private final ClusterMembership cluster;
     private final ControlLoop control;
-    
+
     private final HostedApplications hosted;
 
     /**
@@ -49,7 +49,7 @@ final class OwnApplications implements Announcer.Audience, MembershipEvents, Fea
     OwnApplications(BalancerCore balancer) {
         this.cluster = balancer.cluster();
         this.control = balancer.control();
-        
+
         this.hosted = new HostedApplications(
                 balancer.config().loaded(),
                 Role.LOAD_BALANCER,
@@ -59,7 +59,7 @@ final class OwnApplications implements Announcer.Audience, MembershipEvents, Fea
                 Optional.of(balancer.files()),
                 balancer.directories(),
                 balancer.metrics());
-balancer.proxy().addLocalEndpoints(hosted.local());
+        balancer.proxy().addLocalEndpoints(hosted.local());
     }
 
     HostedApplications hosted() {
@@ -118,8 +118,6 @@ balancer.proxy().addLocalEndpoints(hosted.local());
     public Optional<Membership> membership() {
         return cluster.membership();
     }
-
-
 
     @Override
     public void announce(Announcement announcement, Announcement located) {

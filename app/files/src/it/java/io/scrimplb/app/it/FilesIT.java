@@ -1,8 +1,5 @@
 package io.scrimplb.app.it;
 
-import java.net.ConnectException;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 import static io.scrimplb.app.routing.local.RawHttp.ask;
 import static io.scrimplb.testing.Patience.PATIENCE;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
@@ -32,6 +29,7 @@ import io.scrimplb.testing.Part;
 import io.scrimplb.testing.Prerequisite;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -54,6 +52,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Directories and Unix sockets, on a backend and on a load balancer. */
 class FilesIT {
@@ -149,53 +149,70 @@ class FilesIT {
     }
 
     @Test
-void aLoadBalancerServesItsOwnApplicationsWithoutAPort() throws Exception {
-Path socket = answerAt(directory.resolve("api.sock"));
-Path apps = Files.createDirectory(directory.resolve("apps"));
-String common = "listen-port: " + port + "\ndomains: site.test\nhealth: { path: /a.txt }\n";
-Files.writeString(apps.resolve("web.yaml"), common + "files: " + files.root());
-Files.writeString(apps.resolve("api.yaml"), common + "paths: /api\naddress: unix:" + socket);
-Site.Balancer balancer = site.balancer(config -> config.putObject("backend-config").put("application-config-dir", apps.toString()).put("allowed-dirs", directory.toString()));
-Admin admin = balancer.admin();
+    void aLoadBalancerServesItsOwnApplicationsWithoutAPort() throws Exception {
+        Path socket = answerAt(directory.resolve("api.sock"));
+        Path apps = Files.createDirectory(directory.resolve("apps"));
+        String common = "listen-port: " + port + "\ndomains: site.test\nhealth: { path: /a.txt }\n";
+        Files.writeString(apps.resolve("web.yaml"), common + "files: " + files.root());
+        Files.writeString(apps.resolve("api.yaml"), common + "paths: /api\naddress: unix:" + socket);
+        Site.Balancer balancer = site.balancer(config -> config.putObject("backend-config")
+                .put("application-config-dir", apps.toString())
+                .put("allowed-dirs", directory.toString()));
+        Admin admin = balancer.admin();
 
-Waiting.routed(port, "site.test", "home");
-Waiting.until("the API serves", () -> ask(port, "GET /api/x").body().equals("GET /api/x HTTP/1.1"));
-String metrics = admin.get("/metrics").body();
-String doctor = admin.get("/api/v1/doctor").body();
-assertThat(metrics).contains("backend=\"" + files.root(), "backend=\"unix:" + socket);
-assertThat(doctor).contains("2 of 2");
-for (String application : List.of("web", "api")) {
-assertNothingListens(portOf(admin, application));
-assertThat(metrics + doctor).doesNotContain(admin.endpoints(application));
-}
-}
+        Waiting.routed(port, "site.test", "home");
+        Waiting.until("the API serves", () -> ask(port, "GET /api/x").body().equals("GET /api/x HTTP/1.1"));
+        String metrics = admin.get("/metrics").body();
+        String doctor = admin.get("/api/v1/doctor").body();
+        assertThat(metrics).contains("backend=\"" + files.root(), "backend=\"unix:" + socket);
+        assertThat(doctor).contains("2 of 2");
+        for (String application : List.of("web", "api")) {
+            assertNothingListens(portOf(admin, application));
+            assertThat(metrics + doctor).doesNotContain(admin.endpoints(application));
+        }
+    }
 
-@ParameterizedTest @ValueSource(strings = {"on", "off"}) @Tag(Part.FLOODS)
-void aBackendServesAThousandSlowClientsWithItsDefaultMemory(String tunnel) throws Exception {
-int size = 4 << 20;
-files.write("big.png", "x".repeat(size));
-String secret = ClusterSecret.generate().reveal();
-site.balancer(config -> {
-ObjectNode settings = config.put("cluster-secret", secret).putObject("load-balancer-config");
-settings.putObject("timeouts").put("client-idle", "10m");
-settings.putObject("limits").put("min-data-rate", 0);
-}, Rig.operatorsJvm(Role.LOAD_BALANCER, OptionalLong.of(1L << 30)));
-Path file = site.backendFile(config -> config.put("cluster-secret", secret).putObject("backend-config").put("tunnel", tunnel).putArray("applications").addObject().put("name", "web").put("listen-port", port).put("files", files.root().toString()));
-Scrimp backend = rig.scrimp("backend", "-c", file.toString()).jvm(Rig.operatorsJvm(Role.BACKEND, OptionalLong.empty())).start();
-Waiting.routed(port, "site.test", "home");
-ResidentMemory memory = rig.closing(new ResidentMemory(backend.pid()));
+    @ParameterizedTest
+    @ValueSource(strings = {"on", "off"})
+    @Tag(Part.FLOODS)
+    void aBackendServesAThousandSlowClientsWithItsDefaultMemory(String tunnel) throws Exception {
+        int size = 4 << 20;
+        files.write("big.png", "x".repeat(size));
+        String secret = ClusterSecret.generate().reveal();
+        site.balancer(
+                config -> {
+                    ObjectNode settings = config.put("cluster-secret", secret).putObject("load-balancer-config");
+                    settings.putObject("timeouts").put("client-idle", "10m");
+                    settings.putObject("limits").put("min-data-rate", 0);
+                },
+                Rig.operatorsJvm(Role.LOAD_BALANCER, OptionalLong.of(1L << 30)));
+        Path file = site.backendFile(config -> config.put("cluster-secret", secret)
+                .putObject("backend-config")
+                .put("tunnel", tunnel)
+                .putArray("applications")
+                .addObject()
+                .put("name", "web")
+                .put("listen-port", port)
+                .put("files", files.root().toString()));
+        Scrimp backend = rig.scrimp("backend", "-c", file.toString())
+                .jvm(Rig.operatorsJvm(Role.BACKEND, OptionalLong.empty()))
+                .start();
+        Waiting.routed(port, "site.test", "home");
+        ResidentMemory memory = rig.closing(new ResidentMemory(backend.pid()));
 
-List<Download> downloads = beginDownloads();
-assertThat(ask(port, "GET /").body()).isEqualTo("home");
-for (Download download : downloads.subList(0, 10)) {
-download.channel.config().setAutoRead(true);
-Waiting.until("a download has ended", () -> download.bytes.get() > size || !download.channel.isActive());
-assertThat(download.bytes).hasValueGreaterThan(size);
-}
-Figures.tell("a backend with " + SLOW_DOWNLOADS + " paused downloads, tunnel " + tunnel, memory.mostKiB() / 1024 + " MB resident");
-}
+        List<Download> downloads = beginDownloads();
+        assertThat(ask(port, "GET /").body()).isEqualTo("home");
+        for (Download download : downloads.subList(0, 10)) {
+            download.channel.config().setAutoRead(true);
+            Waiting.until("a download has ended", () -> download.bytes.get() > size || !download.channel.isActive());
+            assertThat(download.bytes).hasValueGreaterThan(size);
+        }
+        Figures.tell(
+                "a backend with " + SLOW_DOWNLOADS + " paused downloads, tunnel " + tunnel,
+                memory.mostKiB() / 1024 + " MB resident");
+    }
 
-@Test
+    @Test
     @Tag(Part.FLOODS)
     void aLoadBalancerServesItsOwnFilesToAThousandSlowClientsWithin128m() throws Exception {
         int size = 4 << 20;
@@ -325,10 +342,10 @@ Figures.tell("a backend with " + SLOW_DOWNLOADS + " paused downloads, tunnel " +
     }
 
     private static void assertNothingListens(int port) {
-assertThatThrownBy(() -> ask(port, "GET /")).isInstanceOf(ConnectException.class);
-}
+        assertThatThrownBy(() -> ask(port, "GET /")).isInstanceOf(ConnectException.class);
+    }
 
-private static void assertRefusesOthers(int port, String from) throws IOException {
+    private static void assertRefusesOthers(int port, String from) throws IOException {
         try (Socket stranger = new Socket(InetAddress.getByName("127.0.0.1"), port, InetAddress.getByName(from), 0)) {
             stranger.getOutputStream().write("GET / HTTP/1.1\r\nHost: site.test\r\n\r\n".getBytes(ISO_8859_1));
 

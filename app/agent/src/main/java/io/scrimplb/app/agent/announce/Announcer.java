@@ -60,8 +60,6 @@ public final class Announcer implements Feature, MembershipEvents {
          *     balancers on this machine
          */
         void announce(Announcement announcement, Announcement located);
-
-
     }
 
     private final List<ApplicationSource> sources;
@@ -104,7 +102,7 @@ public final class Announcer implements Feature, MembershipEvents {
         this.audience = audience;
         this.addresses = addresses;
         this.local = local;
-this.checks = new ApplicationChecks(conditions::ready, local);
+        this.checks = new ApplicationChecks(conditions::ready, local);
         this.probe = new ApplicationProbe(addresses::of, this::located, Prober::probeAll, Worker.named("probe"));
     }
 
@@ -231,8 +229,6 @@ this.checks = new ApplicationChecks(conditions::ready, local);
     ApplicationChecks checks() {
         return checks;
     }
-
-
 
     @Override
     public synchronized void start() {

@@ -131,11 +131,11 @@ final class ApplicationProbe implements AutoCloseable {
     private boolean locate(Application application) {
         List<InetSocketAddress> tried = addresses.apply(application);
         if (application.options().content() != null) {
-// A directory or Unix socket has no port to probe. Its path is checked instead.
-places.put(application, tried.get(0));
-return true;
-}
-if (application.endpoint() != null && tried.size() == 1) {
+            // A directory or Unix socket has no port to probe. Its path is checked instead.
+            places.put(application, tried.get(0));
+            return true;
+        }
+        if (application.endpoint() != null && tried.size() == 1) {
             // There is only one candidate address, so skip the probe. Probing would be costly, because this code runs
             // whenever a container starts or stops.
             places.put(application, tried.get(0));

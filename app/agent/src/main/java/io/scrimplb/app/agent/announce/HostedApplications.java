@@ -35,7 +35,7 @@ import java.util.stream.Stream;
 public final class HostedApplications {
     private final Role role;
     private final Announcer.Audience audience;
-    
+
     private final LoadBalancerAddresses balancers = new LoadBalancerAddresses(Clock.systemUTC());
     private final ApplicationAddresses addresses;
     private final ApplicationTunnels tunnels;
@@ -64,14 +64,14 @@ public final class HostedApplications {
         Optional<InetAddress> advertised = config.cluster().advertiseAddress();
         this.role = role;
         this.audience = audience;
-        
+
         this.addresses = new ApplicationAddresses(role, advertised, admin);
         this.tunnels =
                 new ApplicationTunnels(role, tunnel, () -> audience.membership().orElseThrow(), addresses, metrics);
-// Directories and Unix sockets need a listening port only if load balancers may connect without a tunnel.
-boolean listens = role == Role.BACKEND ? tunnel != TunnelMode.ON : tunnel == TunnelMode.OFF;
-this.local = new LocalApplications(listens ? Optional.of(this::admits) : Optional.empty(), state, directories);
-addresses.setLocalEndpoints(local);
+        // Directories and Unix sockets need a listening port only if load balancers may connect without a tunnel.
+        boolean listens = role == Role.BACKEND ? tunnel != TunnelMode.ON : tunnel == TunnelMode.OFF;
+        this.local = new LocalApplications(listens ? Optional.of(this::admits) : Optional.empty(), state, directories);
+        addresses.setLocalEndpoints(local);
 
         List<ApplicationSource> sources = new ArrayList<>();
         this.configured = new ConfiguredApplications(loaded);
@@ -175,15 +175,15 @@ addresses.setLocalEndpoints(local);
         return addresses;
     }
 
-/**
- * Returns whether to accept a connection to the port of a directory or Unix socket. Only load balancers may connect,
- * because anyone else would bypass the application's access filters.
- */
-private boolean admits(InetSocketAddress from, InetSocketAddress to) {
-followBalancers();
-return balancers.admits(from.getAddress(), to.getAddress(), tunnels.own().isPresent());
-}
-
+    /**
+     * Returns whether to accept a connection to the port of a directory or Unix socket. Only load balancers may connect,
+     * because anyone else would bypass the application's access filters.
+     */
+    private boolean admits(InetSocketAddress from, InetSocketAddress to) {
+        followBalancers();
+        return balancers.admits(
+                from.getAddress(), to.getAddress(), tunnels.own().isPresent());
+    }
 
     private Set<InetAddress> followBalancers() {
         Set<InetAddress> present =

@@ -12,6 +12,11 @@ public enum FilesProblem implements ProblemCode {
             "The directory of {name} cannot be read",
             "{machine} cannot serve {directory} ({error}).",
             "Create the directory, and allow the user {user} to read it.")),
+    DISK_NOT_RESPONDING(error(
+            Subject.APPLICATION,
+            "The disk of {name} is not responding",
+            "{machine} has been waiting for {directory} for more than 10 seconds, so requests get 503.",
+            "Check the disk or the network mount, for example with dmesg.")),
     FALLBACK_FILE_MISSING(error(
             Subject.APPLICATION,
             "The fallback file of {name} is missing",

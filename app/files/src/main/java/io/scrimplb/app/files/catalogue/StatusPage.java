@@ -4,6 +4,7 @@ import io.netty.handler.codec.DateFormatter;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.scrimplb.proxy.filter.ErrorPagesFilter;
 import io.scrimplb.proxy.filter.Responder;
+import io.scrimplb.proxy.http.EncodedHead;
 import io.scrimplb.proxy.http.HttpHeader;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -16,12 +17,19 @@ public final class StatusPage {
     private StatusPage() {}
 
     public static void send(Responder.Call call, int status, HttpHeader... additional) {
-        byte[] text = (HttpResponseStatus.valueOf(status) + "\n").getBytes(StandardCharsets.US_ASCII);
+        call.sendHead(head(status, additional));
+        call.write(ByteBuffer.wrap(body(status)));
+    }
+
+    public static byte[] body(int status) {
+        return (HttpResponseStatus.valueOf(status) + "\n").getBytes(StandardCharsets.US_ASCII);
+    }
+
+    public static EncodedHead head(int status, HttpHeader... additional) {
         List<HttpHeader> headers = new ArrayList<>(List.of(additional));
         headers.add(new HttpHeader("Date", DateFormatter.format(new Date())));
         headers.add(new HttpHeader("Content-Type", "text/plain; charset=utf-8"));
         headers.add(new HttpHeader("Server", ErrorPagesFilter.FILE_SERVER));
-        call.sendHead(status, headers, text.length);
-        call.write(ByteBuffer.wrap(text));
+        return new EncodedHead(status, headers, body(status).length);
     }
 }

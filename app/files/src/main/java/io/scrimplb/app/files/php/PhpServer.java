@@ -242,7 +242,7 @@ public final class PhpServer {
     }
 
     /** Logs what a script has written to its error stream, or what was wrong with its request or response. */
-    void log(String text) {
+    public void log(String text) {
         if (!text.isBlank() && limiter.take(Instant.now())) {
             String line =
                     text.substring(0, Math.min(text.length(), MAX_LINE_CHARS)).strip();

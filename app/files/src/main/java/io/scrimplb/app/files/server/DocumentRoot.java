@@ -171,7 +171,7 @@ final class DocumentRoot {
      * Converts the absolute path {@code file} to a string with one character per byte. A non-ASCII path is converted
      * through a URI, which is the only way to get the raw bytes of a file name in Java.
      */
-    private static String bytesOf(Path file) {
+    static String bytesOf(Path file) {
         String text = file.toString();
         return isAscii(text)
                 ? text

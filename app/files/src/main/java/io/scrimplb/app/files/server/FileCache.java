@@ -1,205 +1,207 @@
 package io.scrimplb.app.files.server;
 
-import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
-import io.netty.handler.codec.http.HttpHeaderNames;
-import io.netty.handler.codec.http.HttpRequest;
-import io.netty.handler.codec.http.HttpResponse;
-import io.netty.handler.codec.http.HttpResponseStatus;
-import io.netty.util.AsciiString;
-import io.scrimplb.app.files.server.DocumentRoot.Entry;
+import io.scrimplb.app.files.disk.Quota;
+import io.scrimplb.proxy.filter.RequestInfo;
+import io.scrimplb.proxy.http.EncodedHead;
+import io.scrimplb.proxy.http.HttpHeader;
 import io.scrimplb.proxy.spec.LocalContent;
+import io.scrimplb.proxy.transport.ClientAddresses;
 import java.io.IOException;
-import java.nio.file.Files;
+import java.net.InetAddress;
 import java.nio.file.Path;
-import java.nio.file.attribute.FileTime;
-import java.time.InstantSource;
-import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiPredicate;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Caches responses for small files. All served directories in a process share one cache. Thread-safe.
+ * Caches the responses for small files that are requested often. All directories of a process share one cache.
+ * Thread-safe.
  *
- * <p>A response is kept only until the end of the current second, so that its {@code Date} header stays correct.
- *
- * <p>To detect writes, replacements and moves, each hit checks the inode and ctime of the file, its compressed copies
- * and its parent directories.
+ * <p>A hit never accesses the file system, yet sees each deploy immediately, thanks to a {@link ChangeWatcher}. Watching
+ * is worthwhile only for popular files, so the first request for a file merely leaves a note of what to watch. The
+ * second request starts watching before it reads anything, and stores its response.
  */
-public final class FileCache {
+final class FileCache {
+    /** The size of the largest cached body. */
+    static final int MAX_FILE_BYTES = 64 * 1024;
 
     /**
-     * How long a file must be unchanged before it can be cached. Some file systems round timestamps to two seconds, so
-     * two quick writes can get the same timestamp.
+     * How long a response is used. This keeps its {@code Date} header accurate, and covers the changes that inotify does
+     * not report, such as a new mount.
      */
-    static final long SETTLE_MILLIS = 2_100;
+    static final long LIFETIME_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    /** At this age, one request reads the file again while the others still use the cached response. */
+    private static final long REFRESH_NANOS = LIFETIME_NANOS * 9 / 10;
+
+    /** Estimated heap use of an entry, and of each path and watch in it, excluding their text. */
+    private static final int OVERHEAD_BYTES = 400;
 
     /**
-     * Estimated heap overhead per cached item. A response's headers count as one item. So does each file or directory
-     * that the response depends on.
-     */
-    private static final int OVERHEAD_BYTES = 1_000;
-
-    /**
-     * The cache key. Requests with equal keys get the same response as long as the files are unchanged.
+     * The cache key, which covers every input to a response except the disk contents.
      *
-     * @param server identifies the directory and its settings
      * @param request the request path and the headers that affect the response
      */
-    private record Key(Object server, String request) {}
-
-    private record Stamp(Path path, Map<String, Object> attributes) {
-
-        static Stamp of(Path path) throws IOException {
-            return new Stamp(path, Files.readAttributes(path, "unix:ctime,fileKey"));
+    private record Key(Site site, String request) {
+        // Sites are compared by identity, which is much cheaper than comparing their settings.
+        @Override
+        public boolean equals(Object other) {
+            return other instanceof Key key && site == key.site && request.equals(key.request);
         }
 
-        long changedMillis() {
-            return ((FileTime) Objects.requireNonNull(attributes.get("ctime"))).toMillis();
+        @Override
+        public int hashCode() {
+            return System.identityHashCode(site) ^ request.hashCode();
         }
     }
 
-    private record Cached(HttpResponse head, byte[] body, List<Stamp> stamps) {}
+    private record Content(EncodedHead head, byte[] body, ChangeWatcher.Watched watched, AtomicBoolean refreshing) {}
 
-    private final InstantSource clock;
-    private final long maxBytes;
+    /**
+     * @param sources the real paths of the file and its compressed copies
+     * @param content null if the file has been requested only once
+     */
+    private record Entry(
+            List<Path> sources, long readNanos, @Nullable Content content, long client, long bytes) {}
 
-    // Guarded by this. The lock is never held during disk I/O.
-    private final Map<Key, Cached> responses = new HashMap<>();
-    private long second;
-    private long bytes;
+    private final Map<Key, Entry> entries = new ConcurrentHashMap<>();
+    private final Optional<ChangeWatcher> watcher = ChangeWatcher.open();
+    private final LongSupplier nanoClock;
+    private final Quota memory = new Quota();
+    private final long capacityBytes;
+    private volatile long sweptNanos;
 
-    /** Creates a cache that uses at most 1/32 of the heap. */
-    public FileCache() {
-        this(InstantSource.system(), Runtime.getRuntime().maxMemory() / 32);
+    /** Creates a cache that uses less than 1/16 of the heap. */
+    FileCache() {
+        this(System::nanoTime, Runtime.getRuntime().maxMemory() / 16);
     }
 
-    FileCache(InstantSource clock, long maxBytes) {
-        this.clock = clock;
-        this.maxBytes = maxBytes;
+    /** @param capacityBytes the size of the cache, which a {@link Quota} divides among applications and clients */
+    FileCache(LongSupplier nanoClock, long capacityBytes) {
+        this.nanoClock = nanoClock;
+        this.capacityBytes = capacityBytes;
+        this.sweptNanos = nanoClock.getAsLong();
     }
 
-    /** Starts a cache lookup. Must be called before anything is read from disk for the request. */
-    Lookup lookUp(Object server, HttpRequest request) {
-        int question = request.uri().indexOf('?');
-        StringBuilder key =
-                new StringBuilder(question < 0 ? request.uri() : request.uri().substring(0, question));
-        for (Iterator<Map.Entry<CharSequence, CharSequence>> lines =
-                        request.headers().iteratorCharSequence();
-                lines.hasNext(); ) {
-            Map.Entry<CharSequence, CharSequence> line = lines.next();
-            if (HttpHeaderNames.ACCEPT_ENCODING.contentEqualsIgnoreCase(line.getKey())
-                    || HttpHeaderNames.RANGE.contentEqualsIgnoreCase(line.getKey())
-                    || AsciiString.contentEqualsIgnoreCase(LocalContent.FILE_HEADER, line.getKey())
-                    || AsciiString.regionMatchesAscii(line.getKey(), true, 0, "if-", 0, 3)) {
-                key.append('\n').append(line.getKey()).append(':').append(line.getValue());
+    /** Starts the lookup for a GET or HEAD request. Does not block. */
+    Lookup lookUp(Site site, RequestInfo request) {
+        String target = request.target();
+        int question = target.indexOf('?');
+        StringBuilder key = new StringBuilder(64).append(target, 0, question < 0 ? target.length() : question);
+        for (HttpHeader header : request.headers()) {
+            if (header.is("Accept-Encoding")
+                    || header.is("Range")
+                    || header.is(LocalContent.FILE_HEADER)
+                    || header.name().regionMatches(true, 0, "If-", 0, 3)) {
+                key.append('\n').append(header.name()).append(':').append(header.value());
             }
         }
-        return new Lookup(new Key(server, key.toString()), clock.millis());
+        return new Lookup(new Key(site, key.toString()), request.client());
     }
 
-    private synchronized @Nullable Cached get(Key key) {
-        long now = clock.millis() / 1000;
-        if (now != second) {
-            second = now;
-            responses.clear();
-            bytes = 0;
-        }
-        return responses.get(key);
+    /** Removes the entries of a directory that is no longer served. */
+    void removeAll(Site site) {
+        removeIf((key, entry) -> key.site() == site);
     }
 
-    private synchronized boolean fits(long size) {
-        return bytes + size <= maxBytes;
+    private void removeIf(BiPredicate<Key, Entry> condition) {
+        entries.forEach((key, entry) -> {
+            if (condition.test(key, entry) && entries.remove(key, entry)) {
+                release(key, entry);
+            }
+        });
     }
 
-    private synchronized void put(Key key, Cached response, long size, long beganMillis) {
-        if (beganMillis / 1000 == second && fits(size)) {
-            responses.put(key, response);
-            bytes += size;
-        }
+    private void release(Key key, Entry entry) {
+        memory.release(key.site().application(), entry.client(), entry.bytes());
     }
 
     /** A single request's access to the cache. */
     final class Lookup {
         private final Key key;
-        private final long beganMillis;
+        private final InetAddress client;
+        private final long beganNanos = nanoClock.getAsLong();
+        private List<Path> watchedSources = List.of();
+        private ChangeWatcher.@Nullable Watched watched;
 
-        private Lookup(Key key, long beganMillis) {
+        private Lookup(Key key, InetAddress client) {
             this.key = key;
-            this.beganMillis = beganMillis;
+            this.client = client;
         }
 
-        /**
-         * Returns the cached response, or null if there is none or its files have changed. The response head is shared
-         * and must not be modified.
-         */
+        /** Returns the cached response, or null if the request must read the disk. Does not block. */
         @Nullable
         Response response() {
-            Cached cached = get(key);
-            if (cached == null) {
+            Entry entry = entries.get(key);
+            Content content = entry == null ? null : entry.content();
+            if (entry == null || content == null) {
                 return null;
             }
-            try {
-                for (Stamp stamp : cached.stamps()) {
-                    if (!Stamp.of(stamp.path()).attributes().equals(stamp.attributes())) {
-                        return null;
-                    }
+            long age = beganNanos - entry.readNanos();
+            if (age >= LIFETIME_NANOS
+                    || (age >= REFRESH_NANOS && !content.refreshing().getAndSet(true))
+                    || content.watched().hasChanged()) {
+                return null;
+            }
+            return new Response(content.head(), Unpooled.wrappedBuffer(content.body()), null);
+        }
+
+        /** Watches the files of a recent response to the same request. Blocks. Call this before reading the disk. */
+        void watch() {
+            Entry entry = entries.get(key);
+            if (entry != null && beganNanos - entry.readNanos() < 2 * LIFETIME_NANOS) {
+                try {
+                    watched = watcher.orElseThrow().watch(key.site().settings().dir(), entry.sources());
+                    watchedSources = entry.sources();
+                } catch (IOException ignored) {
+                    // The response will not be cached.
                 }
-            } catch (IOException gone) {
-                return null;
             }
-            return new Response(cached.head(), List.of(Unpooled.wrappedBuffer(cached.body())), () -> {});
         }
 
         /**
-         * Caches a response. Skips large responses and files that changed very recently. Call this before sending the
-         * response.
+         * Offers a response to the cache before it is sent.
          *
-         * @param sources the requested file and its compressed copies, all in one directory. There must be no symlinks
-         *     between {@code root} and these files
+         * @param sources the real paths of the file and its compressed copies, which must not have been reached through
+         *     a symlink below the root
          */
-        void keep(Response response, Path root, List<Entry> sources) {
-            byte[] body;
-            if (response.head().status().equals(HttpResponseStatus.NOT_MODIFIED)) {
-                body = new byte[0];
-            } else if (response.head().status().equals(HttpResponseStatus.OK)
-                    && response.body().get(0) instanceof ByteBuf content) {
-                body = ByteBufUtil.getBytes(content, 0, content.readableBytes(), false);
-            } else {
+        void keep(Response response, List<Path> sources) {
+            int status = response.head().status();
+            int length = response.start().readableBytes();
+            if (watcher.isEmpty()
+                    || (status != 200 && status != 304)
+                    || response.rest() != null
+                    || length > MAX_FILE_BYTES) {
                 return;
             }
-            String path = sources.get(0).path();
-            long parts = 1 + sources.size() + path.chars().filter(c -> c == '/').count();
-            long size = body.length + key.request().length() + parts * (OVERHEAD_BYTES + path.length());
-            if (!fits(size)) {
-                return;
+            if (beganNanos - sweptNanos >= LIFETIME_NANOS) {
+                sweptNanos = beganNanos;
+                removeIf((other, entry) -> beganNanos - entry.readNanos() >= LIFETIME_NANOS);
             }
-            List<Stamp> stamps = new ArrayList<>();
-            try {
-                for (int slash = 0; slash >= 0; slash = path.indexOf('/', slash + 1)) {
-                    stamps.add(Stamp.of(DocumentRoot.resolve(root, path.substring(0, slash + 1))));
-                }
-                for (Entry source : sources) {
-                    Stamp stamp = Stamp.of(DocumentRoot.resolve(root, source.path()));
-                    if (!Objects.equals(
-                            stamp.attributes().get("fileKey"),
-                            source.attributes().fileKey())) {
-                        // Do not cache the response, because the path now leads to a different file. A deployment has
-                        // probably just replaced the directory.
-                        return;
-                    }
-                    stamps.add(stamp);
-                }
-            } catch (IOException | UnsupportedOperationException unknown) {
-                return;
+            long bytes = OVERHEAD_BYTES + key.request().length();
+            for (Path source : sources) {
+                bytes += OVERHEAD_BYTES + 4L * source.toString().length();
             }
-            if (stamps.stream().allMatch(stamp -> stamp.changedMillis() < beganMillis - SETTLE_MILLIS)) {
-                put(key, new Cached(response.head(), body, stamps), size, beganMillis);
+            Content content = null;
+            if (watched != null && sources.equals(watchedSources)) {
+                content = new Content(
+                        response.head(), ByteBufUtil.getBytes(response.start()), watched, new AtomicBoolean());
+                bytes += length + (long) OVERHEAD_BYTES * watched.size();
+            }
+            long owner = ClientAddresses.clientKey(client);
+            Entry replaced = memory.take(key.site().application(), owner, bytes, capacityBytes)
+                    ? entries.put(key, new Entry(sources, beganNanos, content, owner, bytes))
+                    : entries.remove(key);
+            if (replaced != null) {
+                release(key, replaced);
             }
         }
     }

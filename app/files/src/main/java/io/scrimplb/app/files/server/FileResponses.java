@@ -1,16 +1,12 @@
 package io.scrimplb.app.files.server;
 
-import io.netty.buffer.Unpooled;
-import io.netty.handler.codec.http.HttpHeaderNames;
-import io.netty.handler.codec.http.HttpHeaderValues;
-import io.netty.handler.codec.http.HttpHeaders;
-import io.netty.handler.codec.http.HttpResponse;
-import io.netty.handler.codec.http.HttpResponseStatus;
-import io.netty.handler.codec.http.HttpUtil;
+import io.netty.buffer.ByteBuf;
 import io.scrimplb.app.files.server.DocumentRoot.Entry;
+import io.scrimplb.proxy.filter.RequestInfo;
 import io.scrimplb.proxy.http.AcceptEncoding;
+import io.scrimplb.proxy.http.EncodedHead;
+import io.scrimplb.proxy.http.HttpHeader;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.time.Duration;
 import java.time.Instant;
@@ -18,7 +14,6 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
@@ -39,46 +34,36 @@ final class FileResponses {
      */
     private static final Duration STALE = Duration.ofMinutes(1);
 
-    /**
-     * Files up to this size are read into memory, so that headers and body can be sent in one write. This halves the
-     * work per request. A slow client cannot tie up the memory, because the response fits in the socket's send buffer.
-     */
-    static final int SMALL_BYTES = 32 * 1024;
+    private static final String CONTENT_TYPE = "Content-Type";
 
     private final DocumentRoot root;
-    private final Resolver resolver;
-    private final HttpHeaders request;
-    private final Semaphore multiparts;
+    private final RequestInfo request;
+    private final boolean mayBeMultipart;
     private final List<Entry> sources = new ArrayList<>();
+    private final List<HttpHeader> headers = new ArrayList<>();
 
-    /**
-     * Prepares to answer a request.
-     *
-     * @param request the request headers
-     * @param multiparts limits the number of concurrent multi-range responses. At the limit, the whole file is sent
-     *     instead
-     */
-    FileResponses(DocumentRoot root, Resolver resolver, HttpHeaders request, Semaphore multiparts) {
-        this.multiparts = multiparts;
+    /** @param mayBeMultipart false to answer a request for several ranges with the whole file */
+    FileResponses(DocumentRoot root, RequestInfo request, boolean mayBeMultipart) {
         this.root = root;
-        this.resolver = resolver;
         this.request = request;
+        this.mayBeMultipart = mayBeMultipart;
     }
 
-    Response of(Entry original) throws IOException {
-        HttpResponse head = Response.head(HttpResponseStatus.OK);
+    /** Returns the response with the file, or with the precompressed copy that the client prefers. */
+    Response negotiate(Resolver.StaticFile found, Resolver resolver) throws IOException {
+        Entry original = found.file();
         Entry chosen = original;
         Optional<String> encoding = Optional.empty();
         double best = 0;
         sources.add(original);
-        AcceptEncoding accepted = new AcceptEncoding(String.join(",", request.getAll(HttpHeaderNames.ACCEPT_ENCODING)));
+        AcceptEncoding accepted = new AcceptEncoding(String.join(",", request.values("Accept-Encoding")));
         for (Encoding each : ENCODINGS) {
             Optional<Entry> copy = root.findFile(original.path() + each.suffix());
             copy.ifPresent(sources::add);
             if (copy.isPresent()
                     && resolver.maySend(copy.get())
                     && modified(copy.get()).plus(STALE).isAfter(modified(original))) {
-                head.headers().set(HttpHeaderNames.VARY, "Accept-Encoding");
+                addIfAbsent("Vary", "Accept-Encoding");
                 double quality = accepted.weight(each.name());
                 if (quality > best) {
                     best = quality;
@@ -87,27 +72,20 @@ final class FileResponses {
                 }
             }
         }
-        FileChannel file = root.open(chosen);
-        try {
-            long size = file.size();
-            Validators version = Validators.of(modified(chosen), size, encoding);
-            if (version.failsPrecondition(request)) {
-                file.close();
-                return Response.of(HttpResponseStatus.PRECONDITION_FAILED);
-            }
-            version.addTo(head.headers());
-            if (version.isUnchanged(request)) {
-                return new Response(head.setStatus(HttpResponseStatus.NOT_MODIFIED), List.of(), file);
-            }
-            encoding.ifPresent(name -> head.headers().set(HttpHeaderNames.CONTENT_ENCODING, name));
-            head.headers()
-                    .set(HttpHeaderNames.CONTENT_TYPE, MediaTypes.of(original.name()))
-                    .set(HttpHeaderNames.ACCEPT_RANGES, HttpHeaderValues.BYTES);
-            return content(head, file, size, version.allowsRange(request));
-        } catch (IOException | RuntimeException e) {
-            file.close();
-            throw e;
+
+        if (found.revalidate()) {
+            addIfAbsent("Cache-Control", "no-cache");
         }
+        return open(chosen, MediaTypes.of(original.name()), encoding);
+    }
+
+    /** Returns the response with a file that a script has chosen. The script's headers take precedence. */
+    Response withHeaders(Entry file, List<HttpHeader> kept) throws IOException {
+        kept.stream().filter(header -> !header.is(CONTENT_TYPE)).forEach(headers::add);
+        String type = HttpHeader.first(kept, CONTENT_TYPE)
+                .filter(value -> !value.isEmpty())
+                .orElse(MediaTypes.of(file.name()));
+        return open(file, type, Optional.empty());
     }
 
     /** Returns the files that determined the response: the original, followed by its compressed copies. */
@@ -119,64 +97,73 @@ final class FileResponses {
         return file.attributes().lastModifiedTime().toInstant();
     }
 
-    private Response content(HttpResponse head, FileChannel file, long size, boolean mayBePart) throws IOException {
-        String header = request.get(HttpHeaderNames.RANGE);
-        List<ByteRange> ranges =
-                header != null && mayBePart ? ByteRange.parse(header, size).orElse(null) : null;
-        // Send the whole file if no ranges apply, or if a multipart response is not possible. A compressed file cannot
-        // be sent as multipart, because the client would try to decompress the part boundaries too.
-        if (ranges == null
-                || (ranges.size() > 1
-                        && (head.headers().contains(HttpHeaderNames.CONTENT_ENCODING) || !multiparts.tryAcquire()))) {
-            HttpUtil.setContentLength(head, size);
-            return new Response(
-                    head, List.of(size > SMALL_BYTES ? Response.region(file, 0, size) : read(file, (int) size)), file);
+    private void addIfAbsent(String name, String value) {
+        if (HttpHeader.first(headers, name).isEmpty()) {
+            headers.add(new HttpHeader(name, value));
         }
+    }
+
+    /** Builds the response, and leaves the file open only if part of the body remains to be read. */
+    private Response open(Entry entry, String type, Optional<String> encoding) throws IOException {
+        FileChannel file = root.open(entry);
+        Response response = null;
+        try {
+            long size = file.size();
+            Validators version = Validators.of(modified(entry), size, encoding);
+            if (version.failsPrecondition(request)) {
+                return Response.of(412);
+            }
+            version.addTo(headers);
+            if (version.isUnchanged(request)) {
+                return Response.withoutBody(Response.head(304, headers, -1));
+            }
+            encoding.ifPresent(name -> addIfAbsent("Content-Encoding", name));
+            addIfAbsent("Accept-Ranges", "bytes");
+            // A compressed file cannot be sent as multipart, because the client would try to decompress the boundaries
+            // too.
+            Optional<List<ByteRange>> ranges = request.header("Range")
+                    .filter(header -> version.allowsRange(request))
+                    .flatMap(header -> ByteRange.parse(header, size))
+                    .filter(list -> list.size() <= 1 || (mayBeMultipart && encoding.isEmpty()));
+            response = ranges.isPresent()
+                    ? partial(file, size, type, ranges.get())
+                    : content(200, type, file, List.of(new FileBody.Part("", 0, size)));
+            return response;
+        } finally {
+            if (response == null || response.rest() == null) {
+                file.close();
+            }
+        }
+    }
+
+    private Response partial(FileChannel file, long size, String type, List<ByteRange> ranges) throws IOException {
         if (ranges.isEmpty()) {
-            file.close();
-            return Response.of(HttpResponseStatus.REQUESTED_RANGE_NOT_SATISFIABLE)
-                    .with(HttpHeaderNames.CONTENT_RANGE, "bytes */" + size);
+            return Response.of(416, new HttpHeader("Content-Range", "bytes */" + size));
         }
-        head.setStatus(HttpResponseStatus.PARTIAL_CONTENT);
-        if (ranges.size() > 1) {
-            return multipart(head, file, size, ranges);
+        if (ranges.size() == 1) {
+            ByteRange range = ranges.get(0);
+            addIfAbsent("Content-Range", range.of(size));
+            return content(206, type, file, List.of(new FileBody.Part("", range.first(), range.length())));
         }
-        ByteRange range = ranges.get(0);
-        head.headers().set(HttpHeaderNames.CONTENT_RANGE, range.of(size));
-        HttpUtil.setContentLength(head, range.length());
-        return new Response(head, List.of(Response.region(file, range.first(), range.length())), file);
-    }
-
-    /**
-     * Reads a small file into a buffer.
-     *
-     * <p>If the file has shrunk, returns a file region with the old size instead. Sending that region will fail and
-     * abort the response, so the client notices the error.
-     */
-    private static Object read(FileChannel file, int size) throws IOException {
-        ByteBuffer bytes = ByteBuffer.allocate(size);
-        return file.read(bytes, 0) == size ? Unpooled.wrappedBuffer(bytes.array()) : Response.region(file, 0, size);
-    }
-
-    private Response multipart(HttpResponse head, FileChannel file, long size, List<ByteRange> ranges) {
         String boundary = HexFormat.of().toHexDigits(ThreadLocalRandom.current().nextLong());
-        String type = head.headers().get(HttpHeaderNames.CONTENT_TYPE);
-        String end = "\r\n--" + boundary + "--\r\n";
-        List<Object> body = new ArrayList<>();
-        long length = end.length();
+        List<FileBody.Part> parts = new ArrayList<>();
         for (ByteRange range : ranges) {
             String before = "\r\n--" + boundary + "\r\nContent-Type: " + type + "\r\nContent-Range: " + range.of(size)
                     + "\r\n\r\n";
-            body.add(Response.text(before));
-            body.add(Response.region(file, range.first(), range.length()));
-            length += before.length() + range.length();
+            parts.add(new FileBody.Part(before, range.first(), range.length()));
         }
-        body.add(Response.text(end));
-        head.headers().set(HttpHeaderNames.CONTENT_TYPE, "multipart/byteranges; boundary=" + boundary);
-        HttpUtil.setContentLength(head, length);
-        return new Response(head, body, () -> {
-            multiparts.release();
-            file.close();
-        });
+        parts.add(new FileBody.Part("\r\n--" + boundary + "--\r\n", 0, 0));
+        return content(206, "multipart/byteranges; boundary=" + boundary, file, parts);
+    }
+
+    private Response content(int status, String type, FileChannel file, List<FileBody.Part> parts) throws IOException {
+        addIfAbsent(CONTENT_TYPE, type);
+        FileBody body = new FileBody(file, parts);
+        EncodedHead head = Response.head(status, headers, body.remainingBytes());
+        if (request.method().equals("HEAD")) {
+            return Response.withoutBody(head);
+        }
+        ByteBuf start = body.read();
+        return new Response(head, start, body.hasMore() ? body : null);
     }
 }

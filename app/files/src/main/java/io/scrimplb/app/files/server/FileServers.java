@@ -1,21 +1,26 @@
 package io.scrimplb.app.files.server;
 
 import io.scrimplb.app.core.config.LocalTarget;
+import io.scrimplb.app.files.disk.DiskQueue;
+import io.scrimplb.app.files.disk.TemporaryFiles;
+import io.scrimplb.app.files.php.PhpServer;
+import io.scrimplb.app.routing.local.DirectoryServer;
 import io.scrimplb.app.routing.local.DirectoryServers;
-import io.scrimplb.app.routing.local.server.LocalServer;
+import io.scrimplb.app.routing.local.server.ApplicationProblem;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
 /**
- * Creates file servers. All file servers in a process share one cache and one directory for temporary files.
+ * Creates the file servers of a process, which share a cache, their limits and a directory for temporary files.
  *
- * <p>Do not replace this class with a lambda in {@code FilesModule}. Every backend would then load {@link LocalServer}
- * and further proxy classes, even if it serves no files.
+ * <p>This is a separate class so that backends that serve no files never load {@link DirectoryServer}. A lambda in
+ * {@code FilesModule} would load that type in every backend, and cause unneeded proxy classes to be preloaded.
  */
 public final class FileServers implements DirectoryServers {
     private final TemporaryFiles temporary;
     private final FileCache cache = new FileCache();
+    private final ResponseLimits limits = new ResponseLimits();
 
     /** @param state the directory for temporary files; empty to use the system's temporary directory */
     public FileServers(Optional<Path> state) {
@@ -23,7 +28,12 @@ public final class FileServers implements DirectoryServers {
     }
 
     @Override
-    public LocalServer create(String application, LocalTarget.Directory directory, BooleanSupplier held) {
-        return new FileServer(application, directory, temporary, cache, held);
+    public DirectoryServer create(String application, LocalTarget.Directory directory, BooleanSupplier held) {
+        DiskQueue disk = new DiskQueue(application);
+        Optional<PhpServer> php = directory
+                .php()
+                .map(address -> new PhpServer(application, address, directory.allowed(), held, disk, temporary));
+        Site site = new Site(application, directory, disk, new ApplicationProblem(application, held), php, limits);
+        return new FileServer(site, cache, new ApplicationProblem(application, held));
     }
 }

@@ -1,74 +1,51 @@
 package io.scrimplb.app.files.server;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
-
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
-import io.netty.channel.DefaultFileRegion;
-import io.netty.channel.FileRegion;
-import io.netty.handler.codec.http.DefaultHttpResponse;
-import io.netty.handler.codec.http.HttpHeaderNames;
-import io.netty.handler.codec.http.HttpResponse;
-import io.netty.handler.codec.http.HttpResponseStatus;
-import io.netty.handler.codec.http.HttpVersion;
-import io.scrimplb.proxy.filter.ErrorPagesFilter;
-import java.io.Closeable;
-import java.io.IOException;
-import java.nio.channels.FileChannel;
+import io.netty.handler.codec.DateFormatter;
+import io.scrimplb.app.files.catalogue.StatusPage;
+import io.scrimplb.proxy.filter.Responder;
+import io.scrimplb.proxy.http.EncodedHead;
+import io.scrimplb.proxy.http.HttpHeader;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.Date;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
- * A complete response.
+ * A response that is ready to be sent.
  *
- * @param body the parts of the body. Each part is a heap buffer or a zero-copy file region
- * @param file closed after the response has been sent
+ * @param start the beginning of the body, which the sender releases
+ * @param rest the remainder of the body, or null if {@code start} is all of it
  */
-record Response(HttpResponse head, List<Object> body, Closeable file) {
+record Response(EncodedHead head, ByteBuf start, @Nullable Body rest) {
 
-    static HttpResponse head(HttpResponseStatus status) {
-        HttpResponse head = new DefaultHttpResponse(HttpVersion.HTTP_1_1, status);
-        head.headers().set(HttpHeaderNames.DATE, new Date());
-        return head;
+    /** Encodes a head with the current date. The length is -1 if it is unknown. */
+    static EncodedHead head(int status, List<HttpHeader> headers, long length) {
+        List<HttpHeader> all = new ArrayList<>(headers.size() + 1);
+        all.add(new HttpHeader("Date", DateFormatter.format(new Date())));
+        all.addAll(headers);
+        return new EncodedHead(status, all, length);
     }
 
-    /** Returns a response whose body is just the status text. A load balancer may replace it with an error page. */
-    static Response of(HttpResponseStatus status) {
-        ByteBuf text = text(status + "\n");
-        HttpResponse head = head(status);
-        head.headers()
-                .set(HttpHeaderNames.CONTENT_TYPE, "text/plain; charset=utf-8")
-                .set(HttpHeaderNames.SERVER, ErrorPagesFilter.FILE_SERVER)
-                .setInt(HttpHeaderNames.CONTENT_LENGTH, text.readableBytes());
-        return new Response(head, List.of(text), () -> {});
+    static Response withoutBody(EncodedHead head) {
+        return new Response(head, Unpooled.EMPTY_BUFFER, null);
     }
 
-    Response with(CharSequence name, String value) {
-        head.headers().set(name, value);
-        return this;
+    /** Returns a {@link StatusPage}. */
+    static Response of(int status, HttpHeader... headers) {
+        return new Response(StatusPage.head(status, headers), Unpooled.wrappedBuffer(StatusPage.body(status)), null);
     }
 
-    /** Wraps an ISO-8859-1 string in a buffer that does not need to be released. */
+    /** Wraps an ISO-8859-1 string in a buffer. */
     static ByteBuf text(String bytes) {
-        return Unpooled.wrappedBuffer(bytes.getBytes(ISO_8859_1));
+        return Unpooled.wrappedBuffer(bytes.getBytes(StandardCharsets.ISO_8859_1));
     }
 
-    /**
-     * Returns a region of {@code file} for sending. Netty normally closes the file when a region is released. This
-     * region leaves it open, so that several parts of one file can be sent.
-     */
-    static FileRegion region(FileChannel file, long position, long count) {
-        return new DefaultFileRegion(file, position, count) {
-            @Override
-            protected void deallocate() {}
-        };
-    }
-
-    void close() {
-        try {
-            file.close();
-        } catch (IOException ignored) {
-            // The descriptor is released anyway, and the written data is no longer needed.
-        }
+    /** Sends the head and the beginning of the body. */
+    void begin(Responder.Call call) {
+        call.sendHead(head);
+        call.write(start);
     }
 }

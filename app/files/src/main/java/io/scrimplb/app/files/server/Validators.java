@@ -1,8 +1,8 @@
 package io.scrimplb.app.files.server;
 
 import io.netty.handler.codec.DateFormatter;
-import io.netty.handler.codec.http.HttpHeaderNames;
-import io.netty.handler.codec.http.HttpHeaders;
+import io.scrimplb.proxy.filter.RequestInfo;
+import io.scrimplb.proxy.http.HttpHeader;
 import java.time.Instant;
 import java.util.Date;
 import java.util.List;
@@ -32,16 +32,17 @@ record Validators(String etag, long modified) {
                 modified.getEpochSecond());
     }
 
-    void addTo(HttpHeaders response) {
-        response.set(HttpHeaderNames.ETAG, etag).set(HttpHeaderNames.LAST_MODIFIED, new Date(modified * 1000));
+    void addTo(List<HttpHeader> response) {
+        response.add(new HttpHeader("ETag", etag));
+        response.add(new HttpHeader("Last-Modified", DateFormatter.format(new Date(modified * 1000))));
     }
 
     /** Returns whether the request must be answered with 412 Precondition Failed. */
-    boolean failsPrecondition(HttpHeaders request) {
-        if (request.contains(HttpHeaderNames.IF_MATCH)) {
-            return !isListed(request.getAll(HttpHeaderNames.IF_MATCH), false);
+    boolean failsPrecondition(RequestInfo request) {
+        if (request.header("If-Match").isPresent()) {
+            return !isListed(request.values("If-Match"), false);
         }
-        return seconds(request, HttpHeaderNames.IF_UNMODIFIED_SINCE)
+        return seconds(request, "If-Unmodified-Since")
                 .filter(since -> since < modified)
                 .isPresent();
     }
@@ -50,25 +51,25 @@ record Validators(String etag, long modified) {
      * Returns whether the request can be answered with 304 Not Modified. {@code If-Modified-Since} must equal the
      * file's modification time exactly, because a rollback can move that time backwards.
      */
-    boolean isUnchanged(HttpHeaders request) {
-        return request.contains(HttpHeaderNames.IF_NONE_MATCH)
-                ? isListed(request.getAll(HttpHeaderNames.IF_NONE_MATCH), true)
-                : isTime(request, HttpHeaderNames.IF_MODIFIED_SINCE);
+    boolean isUnchanged(RequestInfo request) {
+        return request.header("If-None-Match").isPresent()
+                ? isListed(request.values("If-None-Match"), true)
+                : isTime(request, "If-Modified-Since");
     }
 
     /** Returns whether the If-Range header is absent or matches this version of the file. */
-    boolean allowsRange(HttpHeaders request) {
-        String version = request.get(HttpHeaderNames.IF_RANGE);
-        return version == null || version.equals(etag) || isTime(request, HttpHeaderNames.IF_RANGE);
+    boolean allowsRange(RequestInfo request) {
+        String version = request.header("If-Range").orElse(null);
+        return version == null || version.equals(etag) || isTime(request, "If-Range");
     }
 
-    private boolean isTime(HttpHeaders request, CharSequence name) {
+    private boolean isTime(RequestInfo request, String name) {
         return seconds(request, name).filter(time -> time == modified).isPresent();
     }
 
     /** Returns a date header as seconds since the epoch, or empty if it is missing or invalid. */
-    private static Optional<Long> seconds(HttpHeaders request, CharSequence name) {
-        return Optional.ofNullable(request.get(name))
+    private static Optional<Long> seconds(RequestInfo request, String name) {
+        return request.header(name)
                 .map(DateFormatter::parseHttpDate)
                 .map(date -> date.toInstant().getEpochSecond());
     }

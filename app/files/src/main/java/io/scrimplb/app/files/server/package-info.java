@@ -1,9 +1,10 @@
 /**
- * An HTTP server for a single directory, with PHP support through FastCGI. Its only clients are load balancers, which
- * limit the duration and size of requests.
+ * Answers the requests for a directory, on their own event loops.
  *
- * <p>{@code Resolver} maps a path to a file or script, and {@code DocumentRoot} is the only class that opens anything
- * in the directory. All code runs on the directory's event loop and may block it during disk I/O.
+ * <p>{@code FileServer} answers from the {@code FileCache} if it can. Otherwise a {@code FileRequest} goes to the site's
+ * disk queue, where {@code Resolver} maps the path to a file or script and {@code FileResponses} builds the response.
+ * {@code DocumentRoot} is the only class that opens anything in the directory. A {@code Download} sends a body that is
+ * too large to be read at once.
  */
 @NullMarked
 package io.scrimplb.app.files.server;

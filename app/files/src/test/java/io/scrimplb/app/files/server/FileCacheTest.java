@@ -2,23 +2,24 @@ package io.scrimplb.app.files.server;
 
 import static io.scrimplb.app.routing.local.RawHttp.ask;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.netty.handler.codec.http.DefaultHttpRequest;
-import io.netty.handler.codec.http.HttpMethod;
-import io.netty.handler.codec.http.HttpResponseStatus;
-import io.netty.handler.codec.http.HttpVersion;
+import io.netty.channel.epoll.Epoll;
 import io.scrimplb.app.core.config.AllowedDirs;
 import io.scrimplb.app.core.config.LocalTarget;
+import io.scrimplb.app.files.disk.DiskQueue;
 import io.scrimplb.app.routing.local.RawHttp;
 import io.scrimplb.app.routing.local.TestSite;
-import io.scrimplb.testing.TestClock;
+import io.scrimplb.app.routing.local.server.ApplicationProblem;
+import io.scrimplb.proxy.filter.RequestInfo;
+import io.scrimplb.testing.Prerequisite;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.FileTime;
-import java.time.Duration;
-import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
@@ -28,7 +29,9 @@ import org.junit.jupiter.api.io.TempDir;
 
 final class FileCacheTest {
 
-    private final TestClock clock = new TestClock(Instant.now());
+    private static final String CLIENT = "192.0.2.1";
+
+    private long nowNanos;
 
     @TempDir
     Path directory;
@@ -68,8 +71,6 @@ final class FileCacheTest {
                 false,
                 Optional.empty(),
                 AllowedDirs.ANY));
-        long settled = System.currentTimeMillis() + FileCache.SETTLE_MILLIS;
-        await().until(() -> System.currentTimeMillis() > settled);
 
         try (RawHttp client = new RawHttp(port)) {
             assertThat(ask(port, "GET /i/f", "Connection: close").body()).isEqualTo("plain");
@@ -113,55 +114,139 @@ final class FileCacheTest {
 
     /** What a client gets for a path that was requested just before a change. */
     private String after(String path, Change change) throws IOException {
-        assertThat(ask(port, "GET " + path, "Accept-Encoding: gzip").body()).isEqualTo("old");
+        for (int i = 0; i < 3; i++) {
+            assertThat(ask(port, "GET " + path, "Accept-Encoding: gzip").body()).isEqualTo("old");
+        }
         change.make();
         return ask(port, "GET " + path, "Accept-Encoding: gzip").body();
     }
 
     @Test
     void keepsAResponseOnlyForOneDirectoryAndOneSecond() throws IOException {
-        clock.advance(Duration.ofHours(1));
-        FileCache cache = new FileCache(clock, 100_000);
+        FileCache cache = new FileCache(() -> nowNanos, 100_000);
+        Site served = siteAt(site.root());
 
-        assertThat(keeps(cache, "/a.txt")).isTrue();
-        assertThat(lookUp(cache, "another", "/a.txt").response()).isNull();
+        assertThat(keeps(cache, served, "/a.txt", CLIENT)).isTrue();
+        assertThat(hits(cache, siteAt(site.root()), "/a.txt")).isFalse();
 
-        clock.advance(Duration.ofSeconds(1));
-        assertThat(lookUp(cache, site, "/a.txt").response()).isNull();
+        nowNanos += FileCache.LIFETIME_NANOS - 1;
+        assertThat(hits(cache, served, "/a.txt"))
+                .as("the request that refreshes it")
+                .isFalse();
+        assertThat(hits(cache, served, "/a.txt")).isTrue();
+
+        nowNanos++;
+        assertThat(hits(cache, served, "/a.txt")).isFalse();
     }
 
     @Test
-    void doesNotKeepAFileThatHasJustChanged() throws IOException {
-        assertThat(keeps(new FileCache(clock, 100_000), "/a.txt")).isFalse();
+    void noticesEachKindOfDeployImmediately() throws IOException {
+        FileCache cache = new FileCache(() -> nowNanos, 100_000);
+        Path root = site.root();
+        Path file = site.write("releases/1/public/d/f", "old");
+        Path hardLink = Files.createLink(directory.resolve("hard"), file);
+        site.write("releases/2/public/d/f", "new");
+        site.link("live", "releases/1");
+        site.link("next", "releases/2");
+        site.link("current", "sub/../live");
+        Site served = siteAt(root.resolve("current/public"));
+
+        for (Change change : List.<Change>of(
+                () -> Files.writeString(file, "one"),
+                () -> Files.writeString(file, "two"),
+                () -> Files.writeString(hardLink, "six"),
+                () -> Files.setAttribute(file, "unix:mode", 0600),
+                () -> site.write("releases/1/public/.htaccess", "# created"),
+                () -> site.write("releases/1/public/.htaccess", "# edited"),
+                () -> Files.move(root.resolve("next"), root.resolve("live"), StandardCopyOption.ATOMIC_MOVE),
+                () -> Files.move(root.resolve("releases"), root.resolve("away")))) {
+            assertThat(keeps(cache, served, "/d/f", CLIENT)).isTrue();
+            change.make();
+            assertThat(hits(cache, served, "/d/f")).isFalse();
+        }
     }
 
     @Test
-    void keepsNoMoreThanItsLimit() throws IOException {
+    void oneClientFillsOnlyItsShare() throws IOException {
         site.write("one", "x".repeat(30_000));
         site.write("two", "x".repeat(30_000));
-        clock.advance(Duration.ofHours(1));
-        FileCache cache = new FileCache(clock, 50_000);
+        FileCache cache = new FileCache(() -> nowNanos, 150_000);
+        Site served = siteAt(site.root());
 
-        assertThat(keeps(cache, "/one")).isTrue();
-        assertThat(keeps(cache, "/two")).isFalse();
+        assertThat(keeps(cache, served, "/one", CLIENT)).isTrue();
+        assertThat(keeps(cache, served, "/two", CLIENT)).isFalse();
+        assertThat(keeps(cache, served, "/a.txt", "192.0.2.2")).isTrue();
 
-        clock.advance(Duration.ofSeconds(1));
-        assertThat(keeps(cache, "/two")).isTrue();
+        nowNanos += FileCache.LIFETIME_NANOS;
+        assertThat(keeps(cache, served, "/two", CLIENT)).isTrue();
     }
 
-    private boolean keeps(FileCache cache, String path) throws IOException {
-        FileCache.Lookup lookup = lookUp(cache, site, path);
-        assertThat(lookup.response()).isNull();
-        DocumentRoot.Entry file = new DocumentRoot(site.settings(Optional.empty(), false, Optional.empty()))
-                .find(path)
-                .orElseThrow();
-        Response response = new Response(
-                Response.head(HttpResponseStatus.OK), List.of(Response.text(Files.readString(file.real()))), () -> {});
-        lookup.keep(response, site.root(), List.of(file));
-        return lookUp(cache, site, path).response() != null;
+    @Test
+    void dropsItsWatchesAtTheLimit() throws IOException {
+        ChangeWatcher watcher = watcher();
+        Path root = site.root().toRealPath();
+        List<Path> files = new ArrayList<>();
+        for (int i = 0; i < ChangeWatcher.MAX_WATCHES; i++) {
+            files.add(Files.createFile(root.resolve("f" + i)));
+        }
+        ChangeWatcher.Watched first = watcher.watch(root, List.of());
+
+        watcher.watch(root, files);
+
+        assertThat(first.hasChanged()).isTrue();
+        assertThat(watcher.watch(root, List.of()).hasChanged()).isFalse();
     }
 
-    private static FileCache.Lookup lookUp(FileCache cache, Object server, String path) {
-        return cache.lookUp(server, new DefaultHttpRequest(HttpVersion.HTTP_1_1, HttpMethod.GET, path));
+    @Test
+    void doesNotTrustAFileSystemThatChangesSilently() {
+        ChangeWatcher watcher = watcher();
+
+        assertThatThrownBy(() -> watcher.watch(Path.of("/proc/sys"), List.of()))
+                .hasMessageContaining("does not report");
+    }
+
+    private static ChangeWatcher watcher() {
+        requireLinux();
+        return ChangeWatcher.open().orElseThrow();
+    }
+
+    private static void requireLinux() {
+        if (!Epoll.isAvailable()) {
+            Prerequisite.missing("this test needs inotify");
+        }
+    }
+
+    private static Site siteAt(Path root) {
+        requireLinux();
+        var settings =
+                new LocalTarget.Directory(root, List.of(), Optional.empty(), false, Optional.empty(), AllowedDirs.ANY);
+        return new Site(
+                "site",
+                settings,
+                new DiskQueue("site"),
+                new ApplicationProblem("site", () -> false),
+                Optional.empty(),
+                new ResponseLimits());
+    }
+
+    /** Requests a file twice, and returns whether it is then cached. */
+    private static boolean keeps(FileCache cache, Site served, String path, String client) throws IOException {
+        for (int i = 0; i < 2; i++) {
+            FileCache.Lookup lookup = cache.lookUp(served, request(path, client));
+            lookup.watch();
+            Path file = Path.of(served.settings().dir() + path).toRealPath();
+            lookup.keep(
+                    new Response(Response.head(200, List.of(), -1), Response.text(Files.readString(file)), null),
+                    List.of(file));
+        }
+        return hits(cache, served, path);
+    }
+
+    private static boolean hits(FileCache cache, Site served, String path) throws IOException {
+        return cache.lookUp(served, request(path, CLIENT)).response() != null;
+    }
+
+    private static RequestInfo request(String path, String client) throws IOException {
+        return new RequestInfo("GET", "site.test", path, path, List.of(), InetAddress.getByName(client), false);
     }
 }

@@ -10,7 +10,9 @@ import io.scrimplb.app.core.config.LocalTarget;
 import io.scrimplb.app.routing.local.RawHttp;
 import io.scrimplb.app.routing.local.RawHttp.Reply;
 import io.scrimplb.app.routing.local.TestSite;
+import io.scrimplb.testing.Prerequisite;
 import java.io.EOFException;
+import java.io.File;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.net.Socket;
@@ -25,7 +27,10 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.Callable;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -231,7 +236,7 @@ final class FileServerTest {
         int port = site.serve();
         List<Socket> stalled = new ArrayList<>();
         try {
-            for (int i = 0; i < FileServer.MAX_MULTIPARTS; i++) {
+            for (int i = 0; i < ResponseLimits.Kind.MULTIPART.capacity / 3; i++) {
                 Socket client = new Socket("127.0.0.1", port);
                 stalled.add(client);
                 client.getOutputStream()
@@ -283,6 +288,50 @@ final class FileServerTest {
 
         assertThatThrownBy(() -> root.open(file)).isInstanceOf(IOException.class);
         assertThatThrownBy(() -> root.names(folder, 10)).isInstanceOf(IOException.class);
+    }
+
+    @Test
+    void sendsRangesAndListingsThatNeedSeveralReads() throws IOException {
+        String content = IntStream.range(0, 200_000).mapToObj(Integer::toString).collect(Collectors.joining());
+        site.write("big", content);
+        for (int i = 0; i < 1000; i++) {
+            site.write("many/" + i, "");
+        }
+        try (RawHttp client = new RawHttp(site.serve(site.settings(Optional.empty(), true, Optional.empty())))) {
+            assertThat(client.ask("GET /big").body()).isEqualTo(content);
+            assertThat(client.ask("GET /big", "Range: bytes=7-262000,500000-")
+                            .body()
+                            .split("\r\n"))
+                    .containsSubsequence(content.substring(7, 262_001), content.substring(500_000));
+            assertThat(client.ask("HEAD /many/").status()).isEqualTo(200);
+            assertThat(client.ask("GET /many/").body())
+                    .containsOnlyOnce("<h1>")
+                    .endsWith("</table>\n")
+                    .hasLineCount(1008);
+        }
+    }
+
+    @Test
+    void closesTheFileOfAnAbandonedDownload() throws IOException {
+        Path descriptors = Path.of("/proc/self/fd");
+        if (!Files.exists(descriptors)) {
+            Prerequisite.missing("this test needs /proc");
+        }
+        File big = site.write("big", "x".repeat(16 << 20)).toRealPath().toFile();
+        Callable<Boolean> isOpen = () -> {
+            for (File descriptor : descriptors.toFile().listFiles()) {
+                if (descriptor.getCanonicalFile().equals(big)) {
+                    return true;
+                }
+            }
+            return false;
+        };
+        try (RawHttp client = new RawHttp(site.serve())) {
+            client.begin("GET /big");
+            await().until(isOpen);
+        }
+
+        await().until(() -> !isOpen.call());
     }
 
     @Test

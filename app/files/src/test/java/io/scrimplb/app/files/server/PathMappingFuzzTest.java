@@ -95,7 +95,7 @@ final class PathMappingFuzzTest {
             site.link("picture.php", "a.txt");
             for (int round = 0; round < TestSize.of(20_000, 400_000); round++) {
                 String target = target(random);
-                Optional<String> parsed = FileServer.decodedPath(target);
+                Optional<String> parsed = FileRequest.decodedPath(target);
                 if (parsed.isEmpty()) {
                     continue;
                 }
@@ -106,7 +106,7 @@ final class PathMappingFuzzTest {
                         .startsWith("/")
                         .doesNotContain("//", "/./", "/../", "\0")
                         .doesNotEndWith("/..");
-                assertThat(FileServer.decodedPath(RequestPath.encode(path)))
+                assertThat(FileRequest.decodedPath(RequestPath.encode(path)))
                         .as(description)
                         .contains(path);
                 LocalTarget.Directory settings = site.settings(

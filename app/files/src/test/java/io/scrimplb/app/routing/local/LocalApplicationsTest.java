@@ -58,8 +58,8 @@ final class LocalApplicationsTest {
 
     private volatile LocalApplications.Admission admission = (from, to) -> true;
 
-    private final LocalApplications local =
-            new LocalApplications(Optional.of((from, to) -> admission.admits(from, to)), Optional.empty(), new FilesModule());
+    private final LocalApplications local = new LocalApplications(
+            Optional.of((from, to) -> admission.admits(from, to)), Optional.empty(), new FilesModule());
 
     @AfterEach
     void close() {
@@ -154,8 +154,6 @@ final class LocalApplicationsTest {
         assertThatThrownBy(() -> ask(port, "GET /")).isInstanceOfAny(EOFException.class, SocketException.class);
     }
 
-
-
     @Test
     void aSocketGetsAllBytesAndEitherSideMayEndFirst() throws Exception {
         byte[] data = new byte[5 << 20];
@@ -207,8 +205,6 @@ final class LocalApplicationsTest {
                     .isInstanceOf(BindException.class);
         }
     }
-
-
 
     @Test
     void anApplicationFailsWhileItsDirectoryOrSocketIsMissing() throws IOException {

@@ -75,14 +75,14 @@ public final class BackendChecks {
         }
         Set<String> known = EndpointCheck.troubled(snapshot.problems());
         List<String> answering = new ArrayList<>();
-Map<List<InetSocketAddress>, List<String>> names = new LinkedHashMap<>();
+        Map<List<InetSocketAddress>, List<String>> names = new LinkedHashMap<>();
         for (Application application : announced.applications()) {
             if (application.isStopped()) {
                 findings.add(DoctorFinding.APPLICATION_ASLEEP.of(application.name()));
             } else if (application.options().content() != null && !known.contains(application.name())) {
-// A directory or Unix socket has no port to probe, and would have a problem if it were unusable.
-answering.add(application.name());
-} else if (application.hasPort()
+                // A directory or Unix socket has no port to probe, and would have a problem if it were unusable.
+                answering.add(application.name());
+            } else if (application.hasPort()
                     && application.protocol().usesTcp()
                     && !known.contains(application.name())) {
                 names.computeIfAbsent(snapshot.addresses().apply(application), key -> new ArrayList<>())
@@ -92,7 +92,6 @@ answering.add(application.name());
         Map<InetSocketAddress, Result> results =
                 Prober.probeAll(names.keySet().stream().flatMap(List::stream).toList(), CONNECT);
 
-        
         names.forEach((addresses, there) -> {
             if (addresses.stream().anyMatch(address -> results.get(address) == Result.LISTENING)) {
                 answering.addAll(there);

@@ -120,7 +120,8 @@ final class EndpointCheck {
         Result found = results.get(endpoint.address());
         return found != null
                         && !endpoint.isHeld()
-                        && (endpoint.isInTunnel() || endpoint.isLocalTarget()) && endpoint.facts().containsKey(EndpointFact.EJECTED)
+                        && (endpoint.isInTunnel() || endpoint.isLocalTarget())
+                        && endpoint.facts().containsKey(EndpointFact.EJECTED)
                 ? Result.REFUSED
                 : found;
     }

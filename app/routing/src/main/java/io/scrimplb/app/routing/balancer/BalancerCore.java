@@ -199,7 +199,7 @@ public final class BalancerCore {
         this.control = new ControlLoop(registry, updater, ControlLoop.Timing.defaults(), clock);
         conditions.useRollouts(() -> control.status().registry().applications());
         this.local = new LocalApplications(Optional.empty(), Optional.of(state.path()), directories);
-proxy.addLocalEndpoints(local);
+        proxy.addLocalEndpoints(local);
         this.config = new ActiveConfig(
                 loaded,
                 listen,
@@ -487,8 +487,6 @@ proxy.addLocalEndpoints(local);
         return listen;
     }
 
-
-
     /** Returns the current configuration, which consists of the file and the shared documents. */
     public ActiveConfig config() {
         return config;
@@ -630,7 +628,7 @@ proxy.addLocalEndpoints(local);
     }
 
     /** Returns the display name for the address of a directory, socket or tunnel. Other addresses are unchanged. */
-public String label(String address) {
+    public String label(String address) {
         String shown = local.label(address);
         for (BalancerExtension extension : extensions) {
             shown = extension.label(shown);

@@ -1,6 +1,5 @@
 package io.scrimplb.app.routing.health;
 
-import io.scrimplb.proxy.spec.LocalEndpoint;
 import io.scrimplb.app.routing.registry.LocalUpstream;
 import io.scrimplb.membership.Application;
 import io.scrimplb.proxy.LocalHealthChecks;
@@ -8,6 +7,7 @@ import io.scrimplb.proxy.check.CheckResult;
 import io.scrimplb.proxy.spec.FilterSpec;
 import io.scrimplb.proxy.spec.HealthCheckSpec;
 import io.scrimplb.proxy.spec.HealthSpec;
+import io.scrimplb.proxy.spec.LocalEndpoint;
 import io.scrimplb.proxy.spec.RewriteSpec;
 import io.scrimplb.proxy.spec.StatusRange;
 import io.scrimplb.proxy.spec.UpstreamSpec;
@@ -55,7 +55,7 @@ public final class ApplicationChecks implements AutoCloseable {
     private static final List<StatusRange> STARTED = List.of(new StatusRange(100, 501), new StatusRange(505, 999));
 
     private final Readiness readiness;
-private final LocalEndpoint.Finder local;
+    private final LocalEndpoint.Finder local;
     private @Nullable LocalHealthChecks checks;
     private boolean closed;
     private Map<Application, InetSocketAddress> followed = Map.of();
@@ -63,7 +63,7 @@ private final LocalEndpoint.Finder local;
 
     /** @param readiness must not block */
     public ApplicationChecks(Readiness readiness, LocalEndpoint.Finder local) {
-this.local = local;
+        this.local = local;
         this.readiness = readiness;
     }
 
@@ -92,7 +92,7 @@ this.local = local;
             running = new LocalHealthChecks(
                     change -> readiness.ready(change.endpoint().upstream(), change.healthy()));
             running.addLocalEndpoints(local);
-checks = running;
+            checks = running;
         }
         return running;
     }
@@ -149,8 +149,6 @@ checks = running;
         }
         return first;
     }
-
-
 
     private static UpstreamSpec oftener(UpstreamSpec upstream) {
         HealthSpec health = upstream.health();

@@ -1,9 +1,9 @@
 package io.scrimplb.app.routing.local;
 
-import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.app.core.config.LocalTarget;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
+import io.scrimplb.proxy.http.LocalReply;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
@@ -17,11 +17,17 @@ public interface DirectoryServers {
      */
     DirectoryServers NONE = (application, directory, held) -> new DirectoryServer() {
         @Override
-        public void respond(Call call) { call.reply(LocalReply.NO_ENDPOINT); }
+        public void respond(Call call) {
+            call.reply(LocalReply.NO_ENDPOINT);
+        }
 
-@Override public boolean isFailing() { return true; }
+        @Override
+        public boolean isFailing() {
+            return true;
+        }
 
-@Override public void close() {}
+        @Override
+        public void close() {}
 
         @Override
         public Optional<Problem> checkPaths() {

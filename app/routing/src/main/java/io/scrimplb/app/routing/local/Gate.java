@@ -50,8 +50,6 @@ final class Gate {
      */
     private static final int MAX_STRANGERS = 64;
 
-
-
     /**
      * The final delay when rechecking whether a connection comes from a load balancer. The delay starts at 1 ms and
      * doubles each time. A connection that fails all checks is closed after about four seconds.
@@ -60,7 +58,7 @@ final class Gate {
 
     private final LocalApplications.Admission admission;
     private final int maxConnections;
-    
+
     private final Semaphore strangers = new Semaphore(MAX_STRANGERS);
     /** The number of open connections per application. This map and the total below are guarded by {@code this}. */
     private final Map<String, Integer> byApplication = new HashMap<>();
@@ -86,7 +84,7 @@ final class Gate {
             var unused = connection.close();
             return;
         }
-        
+
         if (admission.admits(from, to)) {
             admitOrClose(count(application, connection), connection, admitted);
         } else if (strangers.tryAcquire()) {

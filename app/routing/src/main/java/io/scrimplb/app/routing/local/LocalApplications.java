@@ -1,10 +1,10 @@
 package io.scrimplb.app.routing.local;
 
-import io.scrimplb.proxy.spec.LocalEndpoint;
 import io.scrimplb.app.core.config.LocalTarget;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.proxy.spec.LocalEndpoint;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -53,7 +53,7 @@ public final class LocalApplications implements Feature, LocalEndpoint.Finder {
     public LocalApplications(
             Optional<Admission> admission, Optional<Path> state, DirectoryServers.Provider directories) {
         this.admission = admission;
-        
+
         this.state = state;
         this.directories = directories;
     }
@@ -129,12 +129,13 @@ public final class LocalApplications implements Feature, LocalEndpoint.Finder {
         return running == null ? Map.of() : running.targets();
     }
 
-    @Override public Optional<LocalEndpoint> find(InetSocketAddress address) {
-ServedTargets running = served;
-return running == null ? Optional.empty() : running.find(address);
-}
+    @Override
+    public Optional<LocalEndpoint> find(InetSocketAddress address) {
+        ServedTargets running = served;
+        return running == null ? Optional.empty() : running.find(address);
+    }
 
-public List<Problem> problems() {
+    public List<Problem> problems() {
         ServedTargets running = served;
         return running == null ? List.of() : running.problems();
     }
@@ -148,8 +149,10 @@ public List<Problem> problems() {
 
     @Override
     public synchronized void close() {
-        if (closed) { return; }
-closed = true;
+        if (closed) {
+            return;
+        }
+        closed = true;
         ServedTargets running = served;
         if (running != null) {
             running.close();

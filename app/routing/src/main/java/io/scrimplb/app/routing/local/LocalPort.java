@@ -1,78 +1,102 @@
 package io.scrimplb.app.routing.local;
 
 import io.netty.channel.Channel;
-import java.util.function.Consumer;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import org.jspecify.annotations.Nullable;
-import java.nio.channels.ServerSocketChannel;
 import java.net.Socket;
 import java.net.StandardSocketOptions;
+import java.nio.channels.ServerSocketChannel;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
 /**
  * The port number that identifies a directory or Unix socket in announcements, routes and tunnels. The number is
  * reserved in the kernel, so that no other application on this machine can have it. The port accepts connections only
  * if load balancers may connect without a tunnel. Thread-safe.
  */
 final class LocalPort {
-private static final String LOOPBACK = "127.0.0.1";
+    private static final String LOOPBACK = "127.0.0.1";
 
-/** The kernel caps the backlog at net.core.somaxconn. */
-private static final int BACKLOG = 4096;
+    /** The kernel caps the backlog at net.core.somaxconn. */
+    private static final int BACKLOG = 4096;
 
-private final String application;
-private final @Nullable PortServer server;
-private final InetSocketAddress address;
+    private final String application;
+    private final @Nullable PortServer server;
+    private final InetSocketAddress address;
 
-/** A socket that is bound to the port but never listens. */
-private final Socket reservation = new Socket();
+    /** A socket that is bound to the port but never listens. */
+    private final Socket reservation = new Socket();
 
-private @Nullable Channel listening;
+    private @Nullable Channel listening;
 
-/** @param server serves the port's connections; null if the port never listens */
-LocalPort(String application, @Nullable PortServer server) throws IOException {
-this.application = application;
-this.server = server;
-try { reservation.bind(server == null ? new InetSocketAddress(LOOPBACK, 0) : new InetSocketAddress(0)); }
-catch (IOException e) { reservation.close(); throw e; }
-address = new InetSocketAddress(LOOPBACK, reservation.getLocalPort());
-}
+    /** @param server serves the port's connections; null if the port never listens */
+    LocalPort(String application, @Nullable PortServer server) throws IOException {
+        this.application = application;
+        this.server = server;
+        try {
+            reservation.bind(server == null ? new InetSocketAddress(LOOPBACK, 0) : new InetSocketAddress(0));
+        } catch (IOException e) {
+            reservation.close();
+            throw e;
+        }
+        address = new InetSocketAddress(LOOPBACK, reservation.getLocalPort());
+    }
 
-/** Returns the address that identifies the endpoint within this process. */
-InetSocketAddress address() { return address; }
+    /** Returns the address that identifies the endpoint within this process. */
+    InetSocketAddress address() {
+        return address;
+    }
 
-/**
- * Starts or stops listening. The port of a stopped application refuses connections, so that load balancers can safely
- * send their requests elsewhere. Established connections stay open.
- *
- * @param failed called if the port cannot accept connections
- */
-synchronized void setListening(boolean wanted, Consumer<Throwable> failed) {
-if (!wanted) { stopListening(); }
-else if (server != null && listening == null && !reservation.isClosed()) {
-try { listening = server.accept(listen(), application, address, failed); }
-catch (IOException e) { failed.accept(e); }
-}
-}
+    /**
+     * Starts or stops listening. The port of a stopped application refuses connections, so that load balancers can safely
+     * send their requests elsewhere. Established connections stay open.
+     *
+     * @param failed called if the port cannot accept connections
+     */
+    synchronized void setListening(boolean wanted, Consumer<Throwable> failed) {
+        if (!wanted) {
+            stopListening();
+        } else if (server != null && listening == null && !reservation.isClosed()) {
+            try {
+                listening = server.accept(listen(), application, address, failed);
+            } catch (IOException e) {
+                failed.accept(e);
+            }
+        }
+    }
 
-private ServerSocketChannel listen() throws IOException {
-ServerSocketChannel socket = ServerSocketChannel.open();
-try {
-// Enable SO_REUSEADDR on the reservation just long enough to bind the listener to the same port. If it stayed
-// enabled, any process could take the port while nothing is listening.
-reservation.setReuseAddress(true);
-try { return socket.setOption(StandardSocketOptions.SO_REUSEADDR, true).bind(reservation.getLocalSocketAddress(), BACKLOG); }
-finally { reservation.setReuseAddress(false); }
-} catch (IOException e) { socket.close(); throw e; }
-}
+    private ServerSocketChannel listen() throws IOException {
+        ServerSocketChannel socket = ServerSocketChannel.open();
+        try {
+            // Enable SO_REUSEADDR on the reservation just long enough to bind the listener to the same port. If it
+            // stayed
+            // enabled, any process could take the port while nothing is listening.
+            reservation.setReuseAddress(true);
+            try {
+                return socket.setOption(StandardSocketOptions.SO_REUSEADDR, true)
+                        .bind(reservation.getLocalSocketAddress(), BACKLOG);
+            } finally {
+                reservation.setReuseAddress(false);
+            }
+        } catch (IOException e) {
+            socket.close();
+            throw e;
+        }
+    }
 
-private void stopListening() {
-if (listening != null) { var unused = listening.close(); listening = null; }
-}
+    private void stopListening() {
+        if (listening != null) {
+            var unused = listening.close();
+            listening = null;
+        }
+    }
 
-synchronized void close() {
-stopListening();
-try { reservation.close(); } catch (IOException ignored) {
-// The file descriptor is released even if close() fails.
-}
-}
+    synchronized void close() {
+        stopListening();
+        try {
+            reservation.close();
+        } catch (IOException ignored) {
+            // The file descriptor is released even if close() fails.
+        }
+    }
 }

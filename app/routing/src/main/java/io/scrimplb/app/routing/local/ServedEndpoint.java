@@ -1,36 +1,54 @@
 package io.scrimplb.app.routing.local;
 
-import io.scrimplb.proxy.spec.LocalEndpoint;
-import java.util.Optional;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.proxy.filter.Responder;
+import io.scrimplb.proxy.spec.LocalEndpoint;
+import java.util.Optional;
+
 /** A directory or Unix socket that this process serves, together with the state of its paths. Thread-safe. */
 interface ServedEndpoint extends LocalEndpoint {
-/** Checks the paths that the application needs, and returns any problem found. Blocks while the disk hangs. */
-Optional<Problem> checkPaths();
+    /** Checks the paths that the application needs, and returns any problem found. Blocks while the disk hangs. */
+    Optional<Problem> checkPaths();
 
-/** Returns whether nothing listens on the application's socket. */
-default boolean hasStopped() { return false; }
+    /** Returns whether nothing listens on the application's socket. */
+    default boolean hasStopped() {
+        return false;
+    }
 
-/** Returns whether the application is known not to respond, even if its paths exist. */
-boolean isFailing();
+    /** Returns whether the application is known not to respond, even if its paths exist. */
+    boolean isFailing();
 
-/** Returns why recent requests have failed. */
-Optional<Problem> problem();
+    /** Returns why recent requests have failed. */
+    Optional<Problem> problem();
 
-/** Frees resources. Requests in progress are completed. */
-default void close() {}
+    /** Frees resources. Requests in progress are completed. */
+    default void close() {}
 
-/** A directory, whose requests are answered in this process. */
-record Directory(String label, DirectoryServer server) implements ServedEndpoint, Responder {
-@Override public void respond(Call call) { server.respond(call); }
+    /** A directory, whose requests are answered in this process. */
+    record Directory(String label, DirectoryServer server) implements ServedEndpoint, Responder {
+        @Override
+        public void respond(Call call) {
+            server.respond(call);
+        }
 
-@Override public Optional<Problem> checkPaths() { return server.checkPaths(); }
+        @Override
+        public Optional<Problem> checkPaths() {
+            return server.checkPaths();
+        }
 
-@Override public boolean isFailing() { return server.isFailing(); }
+        @Override
+        public boolean isFailing() {
+            return server.isFailing();
+        }
 
-@Override public Optional<Problem> problem() { return server.problem(); }
+        @Override
+        public Optional<Problem> problem() {
+            return server.problem();
+        }
 
-@Override public void close() { server.close(); }
-}
+        @Override
+        public void close() {
+            server.close();
+        }
+    }
 }

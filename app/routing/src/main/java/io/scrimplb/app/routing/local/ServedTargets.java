@@ -1,205 +1,255 @@
 package io.scrimplb.app.routing.local;
 
-import io.scrimplb.membership.AddressText;
-import io.scrimplb.membership.Application;
-import io.scrimplb.app.routing.local.server.ApplicationProblem;
-import java.util.function.BooleanSupplier;
-import java.util.Collections;
-import java.util.stream.Collectors;
-import java.util.concurrent.ConcurrentHashMap;
 import io.netty.util.concurrent.DefaultThreadFactory;
-import java.time.Duration;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ExecutorService;
-import java.util.HashMap;
-import java.io.IOException;
-import java.net.InetSocketAddress;
-import java.util.List;
-import io.scrimplb.proxy.spec.LocalEndpoint;
 import io.scrimplb.app.core.config.LocalTarget;
-import java.util.Map;
-import org.jspecify.annotations.Nullable;
-import java.util.Optional;
-import java.util.function.Predicate;
+import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
-import java.util.concurrent.Semaphore;
+import io.scrimplb.app.routing.local.LocalApplications.Served;
+import io.scrimplb.app.routing.local.server.ApplicationProblem;
+import io.scrimplb.membership.AddressText;
+import io.scrimplb.membership.Application;
+import io.scrimplb.proxy.spec.LocalEndpoint;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Stream;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.io.UncheckedIOException;
-import io.scrimplb.app.core.process.Worker;
-import io.scrimplb.app.routing.local.LocalApplications.Served;
+import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Opens, checks and retires the directories and Unix sockets of a process. {@link #serve} and {@link #close} must not be
  * called concurrently. The other methods are thread-safe and take no lock.
  */
 final class ServedTargets implements LocalEndpoint.Finder {
-/** How long an old target is still served after a change, so that load balancers can learn about the new target. */
-private static final Duration LINGER = Duration.ofSeconds(10);
+    /** How long an old target is still served after a change, so that load balancers can learn about the new target. */
+    private static final Duration LINGER = Duration.ofSeconds(10);
 
-private static final Duration CHECK_INTERVAL = Duration.ofSeconds(3);
+    private static final Duration CHECK_INTERVAL = Duration.ofSeconds(3);
 
-/** Interval between attempts to reach a stopped application. */
-private static final Duration STOPPED_INTERVAL = Duration.ofMillis(100);
+    /** Interval between attempts to reach a stopped application. */
+    private static final Duration STOPPED_INTERVAL = Duration.ofMillis(100);
 
-/** How long a check may delay the next one. Checks therefore share a thread unless a disk is slow. */
-private static final long CHECK_WAIT_MILLIS = 50;
+    /** How long a check may delay the next one. Checks therefore share a thread unless a disk is slow. */
+    private static final long CHECK_WAIT_MILLIS = 50;
 
-private static final long IDLE_THREAD_SECONDS = 10;
+    private static final long IDLE_THREAD_SECONDS = 10;
 
-private final Predicate<String> isHeld;
-private final DirectoryServers directories;
-private final @Nullable PortServer portServer;
-private final Worker timer = Worker.named("path-checks");
+    private final Predicate<String> isHeld;
+    private final DirectoryServers directories;
+    private final @Nullable PortServer portServer;
+    private final Worker timer = Worker.named("path-checks");
 
-/** Runs calls that may block. A target occupies at most two threads: one for its check and one for connecting. */
-private final ExecutorService disk = new ThreadPoolExecutor(0, Integer.MAX_VALUE, IDLE_THREAD_SECONDS, TimeUnit.SECONDS, new SynchronousQueue<>(), new DefaultThreadFactory("scrimp-paths", true), new ThreadPoolExecutor.DiscardPolicy());
+    /** Runs calls that may block. A target occupies at most two threads: one for its check and one for connecting. */
+    private final ExecutorService disk = new ThreadPoolExecutor(
+            0,
+            Integer.MAX_VALUE,
+            IDLE_THREAD_SECONDS,
+            TimeUnit.SECONDS,
+            new SynchronousQueue<>(),
+            new DefaultThreadFactory("scrimp-paths", true),
+            new ThreadPoolExecutor.DiscardPolicy());
 
-private final Map<Served, Target> current = new ConcurrentHashMap<>();
+    private final Map<Served, Target> current = new ConcurrentHashMap<>();
 
-/** All targets by port number, including old targets that are about to close. */
-private final Map<Integer, Target> open = new ConcurrentHashMap<>();
+    /** All targets by port number, including old targets that are about to close. */
+    private final Map<Integer, Target> open = new ConcurrentHashMap<>();
 
-/** The labels of the open targets, by the text of their addresses. */
-private final Map<String, String> labels = new ConcurrentHashMap<>();
+    /** The labels of the open targets, by the text of their addresses. */
+    private final Map<String, String> labels = new ConcurrentHashMap<>();
 
-ServedTargets(Optional<LocalApplications.Admission> admission, DirectoryServers directories, Predicate<String> isHeld) {
-this.isHeld = isHeld;
-this.directories = directories;
-this.portServer = admission.isPresent() ? new PortServer(admission.get(), this) : null;
-}
+    ServedTargets(
+            Optional<LocalApplications.Admission> admission, DirectoryServers directories, Predicate<String> isHeld) {
+        this.isHeld = isHeld;
+        this.directories = directories;
+        this.portServer = admission.isPresent() ? new PortServer(admission.get(), this) : null;
+    }
 
-/**
- * Returns the port number of each target. An application gets a new number whenever its directory or socket changes.
- * Otherwise an outdated route could reach the new target with the old filters.
- */
-Map<Served, Integer> serve(Set<Served> targets) {
-Map<Served, Integer> numbers = new HashMap<>();
-targets.forEach(served -> numbers.put(served, current.computeIfAbsent(served, this::start).number()));
-current.forEach((served, target) -> {
-if (!targets.contains(served)) { current.remove(served); timer.after(LINGER, target::close); }
-});
-return numbers;
-}
+    /**
+     * Returns the port number of each target. An application gets a new number whenever its directory or socket changes.
+     * Otherwise an outdated route could reach the new target with the old filters.
+     */
+    Map<Served, Integer> serve(Set<Served> targets) {
+        Map<Served, Integer> numbers = new HashMap<>();
+        targets.forEach(served ->
+                numbers.put(served, current.computeIfAbsent(served, this::start).number()));
+        current.forEach((served, target) -> {
+            if (!targets.contains(served)) {
+                current.remove(served);
+                timer.after(LINGER, target::close);
+            }
+        });
+        return numbers;
+    }
 
-private Target start(Served served) {
-try {
-Target target = new Target(served.name(), served.target());
-open.put(target.number(), target);
-labels.put(AddressText.of(target.port.address()), target.endpoint.label());
-target.stoppedOrStarted();
-return target;
-} catch (IOException e) { throw new UncheckedIOException("no port can be opened for application " + served.name(), e); }
-}
+    private Target start(Served served) {
+        try {
+            Target target = new Target(served.name(), served.target());
+            open.put(target.number(), target);
+            labels.put(AddressText.of(target.port.address()), target.endpoint.label());
+            target.stoppedOrStarted();
+            return target;
+        } catch (IOException e) {
+            throw new UncheckedIOException("no port can be opened for application " + served.name(), e);
+        }
+    }
 
-@Override public Optional<LocalEndpoint> find(InetSocketAddress address) {
-Target target = open.get(address.getPort());
-return target != null && target.port.address().equals(address) ? Optional.of(target.endpoint) : Optional.empty();
-}
+    @Override
+    public Optional<LocalEndpoint> find(InetSocketAddress address) {
+        Target target = open.get(address.getPort());
+        return target != null && target.port.address().equals(address)
+                ? Optional.of(target.endpoint)
+                : Optional.empty();
+    }
 
-Set<Integer> open() { return Collections.unmodifiableSet(open.keySet()); }
+    Set<Integer> open() {
+        return Collections.unmodifiableSet(open.keySet());
+    }
 
-Set<String> failing() {
-return current.values().stream().filter(Target::isFailing).map(target -> Application.identity(target.application, Integer.toString(target.number()))).collect(Collectors.toSet());
-}
+    Set<String> failing() {
+        return current.values().stream()
+                .filter(Target::isFailing)
+                .map(target -> Application.identity(target.application, Integer.toString(target.number())))
+                .collect(Collectors.toSet());
+    }
 
-Map<Integer, String> targets() {
-return current.values().stream().collect(Collectors.toMap(Target::number, target -> target.endpoint.label()));
-}
+    Map<Integer, String> targets() {
+        return current.values().stream().collect(Collectors.toMap(Target::number, target -> target.endpoint.label()));
+    }
 
-String label(String address) { return labels.getOrDefault(address, address); }
+    String label(String address) {
+        return labels.getOrDefault(address, address);
+    }
 
-List<Problem> problems() {
-return Stream.concat(current.values().stream().map(Target::problem), Stream.ofNullable(portServer).map(PortServer::problem)).flatMap(Optional::stream).toList();
-}
+    List<Problem> problems() {
+        return Stream.concat(
+                        current.values().stream().map(Target::problem),
+                        Stream.ofNullable(portServer).map(PortServer::problem))
+                .flatMap(Optional::stream)
+                .toList();
+    }
 
-/** Closes all targets and ports. Does not wait for the disk. */
-void close() {
-timer.close();
-disk.shutdown();
-open.values().forEach(Target::close);
-if (portServer != null) { portServer.close(); }
-}
+    /** Closes all targets and ports. Does not wait for the disk. */
+    void close() {
+        timer.close();
+        disk.shutdown();
+        open.values().forEach(Target::close);
+        if (portServer != null) {
+            portServer.close();
+        }
+    }
 
-/** One directory or socket with its port number and its periodic check. */
-private final class Target {
-private final String application;
-private final LocalPort port;
-private final ServedEndpoint endpoint;
-private final ApplicationProblem ofPaths;
-private final Semaphore checking = new Semaphore(1);
-private Worker.Scheduled nextCheck = Worker.Scheduled.NONE;
-private boolean closed;
-private volatile boolean faulty;
+    /** One directory or socket with its port number and its periodic check. */
+    private final class Target {
+        private final String application;
+        private final LocalPort port;
+        private final ServedEndpoint endpoint;
+        private final ApplicationProblem ofPaths;
+        private final Semaphore checking = new Semaphore(1);
+        private Worker.Scheduled nextCheck = Worker.Scheduled.NONE;
+        private boolean closed;
+        private volatile boolean faulty;
 
-/**
- * Whether the application was deliberately stopped or still starting at the last check. The faults of that time must
- * not count once it has started.
- */
-private volatile boolean excused;
+        /**
+         * Whether the application was deliberately stopped or still starting at the last check. The faults of that time must
+         * not count once it has started.
+         */
+        private volatile boolean excused;
 
-Target(String application, LocalTarget target) throws IOException {
-BooleanSupplier held = () -> isHeld.test(application);
-this.application = application;
-this.excused = held.getAsBoolean();
-this.port = new LocalPort(application, portServer);
-this.ofPaths = new ApplicationProblem(application, held);
-this.endpoint = target instanceof LocalTarget.Directory directory
-? new ServedEndpoint.Directory(target.label(), directories.create(application, directory, held))
-: new SocketEndpoint((LocalTarget.UnixSocket) target, new ApplicationProblem(application, held), disk, timer, this::stoppedOrStarted);
-}
+        Target(String application, LocalTarget target) throws IOException {
+            BooleanSupplier held = () -> isHeld.test(application);
+            this.application = application;
+            this.excused = held.getAsBoolean();
+            this.port = new LocalPort(application, portServer);
+            this.ofPaths = new ApplicationProblem(application, held);
+            this.endpoint = target instanceof LocalTarget.Directory directory
+                    ? new ServedEndpoint.Directory(target.label(), directories.create(application, directory, held))
+                    : new SocketEndpoint(
+                            (LocalTarget.UnixSocket) target,
+                            new ApplicationProblem(application, held),
+                            disk,
+                            timer,
+                            this::stoppedOrStarted);
+        }
 
-int number() { return port.address().getPort(); }
+        int number() {
+            return port.address().getPort();
+        }
 
-void stoppedOrStarted() { updatePortAndCheckAfter(Duration.ZERO); }
+        void stoppedOrStarted() {
+            updatePortAndCheckAfter(Duration.ZERO);
+        }
 
-private synchronized void updatePortAndCheckAfter(Duration delay) {
-if (!closed) {
-port.setListening(!endpoint.hasStopped(), cause -> ofPaths.set(RoutingProblem.CONNECTIONS_NOT_ACCEPTED.of(String.valueOf(cause.getMessage()))));
-nextCheck.cancel();
-nextCheck = timer.after(delay, this::startCheck);
-}
-}
+        private synchronized void updatePortAndCheckAfter(Duration delay) {
+            if (!closed) {
+                port.setListening(
+                        !endpoint.hasStopped(),
+                        cause -> ofPaths.set(
+                                RoutingProblem.CONNECTIONS_NOT_ACCEPTED.of(String.valueOf(cause.getMessage()))));
+                nextCheck.cancel();
+                nextCheck = timer.after(delay, this::startCheck);
+            }
+        }
 
-private void startCheck() {
-if (checking.tryAcquire()) {
-try { disk.submit(this::check).get(CHECK_WAIT_MILLIS, TimeUnit.MILLISECONDS); }
-catch (TimeoutException slowDisk) {
-// The check keeps its thread, and schedules the next check when it has finished.
-} catch (InterruptedException e) { Thread.currentThread().interrupt(); }
-catch (ExecutionException e) { throw new IllegalStateException("could not check " + endpoint.label(), e); }
-}
-}
+        private void startCheck() {
+            if (checking.tryAcquire()) {
+                try {
+                    disk.submit(this::check).get(CHECK_WAIT_MILLIS, TimeUnit.MILLISECONDS);
+                } catch (TimeoutException slowDisk) {
+                    // The check keeps its thread, and schedules the next check when it has finished.
+                } catch (InterruptedException e) {
+                    Thread.currentThread().interrupt();
+                } catch (ExecutionException e) {
+                    throw new IllegalStateException("could not check " + endpoint.label(), e);
+                }
+            }
+        }
 
-private void check() {
-try {
-boolean held = isHeld.test(application);
-Optional<Problem> fault = endpoint.checkPaths();
-fault.ifPresentOrElse(ofPaths::set, ofPaths::clear);
-faulty = fault.isPresent();
-excused = held;
-} finally {
-checking.release();
-updatePortAndCheckAfter(endpoint.hasStopped() ? STOPPED_INTERVAL : CHECK_INTERVAL);
-}
-}
+        private void check() {
+            try {
+                boolean held = isHeld.test(application);
+                Optional<Problem> fault = endpoint.checkPaths();
+                fault.ifPresentOrElse(ofPaths::set, ofPaths::clear);
+                faulty = fault.isPresent();
+                excused = held;
+            } finally {
+                checking.release();
+                updatePortAndCheckAfter(endpoint.hasStopped() ? STOPPED_INTERVAL : CHECK_INTERVAL);
+            }
+        }
 
-boolean isFailing() { return !excused && (faulty || endpoint.isFailing()); }
+        boolean isFailing() {
+            return !excused && (faulty || endpoint.isFailing());
+        }
 
-Optional<Problem> problem() { return ofPaths.get().or(endpoint::problem); }
+        Optional<Problem> problem() {
+            return ofPaths.get().or(endpoint::problem);
+        }
 
-synchronized void close() {
-closed = true;
-nextCheck.cancel();
-open.remove(number(), this);
-labels.remove(AddressText.of(port.address()));
-port.close();
-endpoint.close();
-}
-}
+        synchronized void close() {
+            closed = true;
+            nextCheck.cancel();
+            open.remove(number(), this);
+            labels.remove(AddressText.of(port.address()));
+            port.close();
+            endpoint.close();
+        }
+    }
 }

@@ -1,129 +1,170 @@
 package io.scrimplb.app.routing.local;
 
-import io.scrimplb.proxy.transport.ConnectFailures;
-import io.scrimplb.app.routing.local.server.ApplicationProblem;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
 import io.netty.channel.Channel;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentLinkedQueue;
-import java.net.ConnectException;
 import io.netty.channel.ConnectTimeoutException;
-import java.time.Duration;
-import java.util.concurrent.Executor;
-import java.io.IOException;
-import io.scrimplb.seed.io.IoErrorText;
 import io.scrimplb.app.core.config.LocalTarget;
-import java.util.Optional;
+import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.model.problem.Problem;
-import java.util.Queue;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
+import io.scrimplb.app.routing.local.server.ApplicationProblem;
+import io.scrimplb.app.routing.local.server.UnixSockets;
+import io.scrimplb.proxy.transport.ConnectFailures;
 import io.scrimplb.proxy.transport.SocketApi;
 import io.scrimplb.proxy.transport.UnixEndpoint;
-import io.scrimplb.app.routing.local.server.UnixSockets;
-import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.seed.io.IoErrorText;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+
 /**
  * Connects to an application's Unix socket. Connections are opened one at a time outside the event loops, so a hung
  * disk occupies one thread and delays only new connections to this socket. Thread-safe.
  */
 final class SocketEndpoint implements ServedEndpoint, UnixEndpoint {
-/** Delay before another attempt if the socket's backlog is full or its path has just changed. */
-private static final Duration RETRY = Duration.ofMillis(70);
+    /** Delay before another attempt if the socket's backlog is full or its path has just changed. */
+    private static final Duration RETRY = Duration.ofMillis(70);
 
-private final LocalTarget.UnixSocket socket;
-private final ApplicationProblem problem;
-private final Executor disk;
-private final Worker timer;
-private final Runnable stoppedOrStarted;
+    private final LocalTarget.UnixSocket socket;
+    private final ApplicationProblem problem;
+    private final Executor disk;
+    private final Worker timer;
+    private final Runnable stoppedOrStarted;
 
-/**
- * The attempts that wait for their turn. Each belongs to a request or session that the proxy has admitted within its
- * limits, and is removed when its connect timeout expires.
- */
-private final Queue<Attempt> waiting = new ConcurrentLinkedQueue<>();
+    /**
+     * The attempts that wait for their turn. Each belongs to a request or session that the proxy has admitted within its
+     * limits, and is removed when its connect timeout expires.
+     */
+    private final Queue<Attempt> waiting = new ConcurrentLinkedQueue<>();
 
-private final AtomicBoolean connecting = new AtomicBoolean();
-private final AtomicBoolean stopped = new AtomicBoolean();
+    private final AtomicBoolean connecting = new AtomicBoolean();
+    private final AtomicBoolean stopped = new AtomicBoolean();
 
-private record Attempt(SocketApi api, CompletableFuture<Channel> result, AtomicInteger retries) {}
+    private record Attempt(SocketApi api, CompletableFuture<Channel> result, AtomicInteger retries) {}
 
-/**
- * @param disk runs tasks that may block
- * @param stoppedOrStarted called when the result of {@link #hasStopped} has changed
- */
-SocketEndpoint(LocalTarget.UnixSocket socket, ApplicationProblem problem, Executor disk, Worker timer, Runnable stoppedOrStarted) {
-this.socket = socket; this.problem = problem; this.disk = disk; this.timer = timer; this.stoppedOrStarted = stoppedOrStarted;
-}
+    /**
+     * @param disk runs tasks that may block
+     * @param stoppedOrStarted called when the result of {@link #hasStopped} has changed
+     */
+    SocketEndpoint(
+            LocalTarget.UnixSocket socket,
+            ApplicationProblem problem,
+            Executor disk,
+            Worker timer,
+            Runnable stoppedOrStarted) {
+        this.socket = socket;
+        this.problem = problem;
+        this.disk = disk;
+        this.timer = timer;
+        this.stoppedOrStarted = stoppedOrStarted;
+    }
 
-@Override public String label() { return socket.label(); }
+    @Override
+    public String label() {
+        return socket.label();
+    }
 
-@Override public void connect(SocketApi api, CompletableFuture<Channel> result) {
-Attempt attempt = new Attempt(api, result, new AtomicInteger());
-var unused = result.whenComplete((channel, failure) -> {
-if (failure instanceof ConnectTimeoutException) { waiting.remove(attempt); }
-});
-enqueue(attempt);
-}
+    @Override
+    public void connect(SocketApi api, CompletableFuture<Channel> result) {
+        Attempt attempt = new Attempt(api, result, new AtomicInteger());
+        var unused = result.whenComplete((channel, failure) -> {
+            if (failure instanceof ConnectTimeoutException) {
+                waiting.remove(attempt);
+            }
+        });
+        enqueue(attempt);
+    }
 
-private void enqueue(Attempt attempt) {
-waiting.add(attempt);
-if (connecting.compareAndSet(false, true)) { disk.execute(this::connectWaiting); }
-}
+    private void enqueue(Attempt attempt) {
+        waiting.add(attempt);
+        if (connecting.compareAndSet(false, true)) {
+            disk.execute(this::connectWaiting);
+        }
+    }
 
-private void connectWaiting() {
-do {
-try {
-for (Attempt attempt = waiting.poll(); attempt != null; attempt = waiting.poll()) {
-if (!attempt.result().isDone()) { run(attempt); }
-}
-} finally { connecting.set(false); }
-} while (!waiting.isEmpty() && connecting.compareAndSet(false, true));
-}
+    private void connectWaiting() {
+        do {
+            try {
+                for (Attempt attempt = waiting.poll(); attempt != null; attempt = waiting.poll()) {
+                    if (!attempt.result().isDone()) {
+                        run(attempt);
+                    }
+                }
+            } finally {
+                connecting.set(false);
+            }
+        } while (!waiting.isEmpty() && connecting.compareAndSet(false, true));
+    }
 
-private void run(Attempt attempt) {
-try {
-Channel channel = open(attempt.api());
-if (!attempt.result().complete(channel)) { channel.unsafe().closeForcibly(); }
-} catch (IOException e) {
-if (ConnectFailures.noFileDescriptor(e)) { attempt.result().completeExceptionally(e); }
-else if (UnixSockets.isBusy(e)) {
-problem.set(RoutingProblem.SOCKET_BUSY.of(socket.path(), IoErrorText.text(e)));
-timer.after(RETRY, () -> enqueue(attempt));
-} else if (UnixSockets.isChanging(e) && attempt.retries().incrementAndGet() <= UnixSockets.MAX_RETRIES) {
-timer.after(RETRY, () -> enqueue(attempt));
-} else {
-problem.set(RoutingProblem.SOCKET_CLOSED.of(socket.path(), IoErrorText.text(e)));
-setStopped(true);
-attempt.result().completeExceptionally(new ConnectException("connection refused"));
-}
-}
-}
+    private void run(Attempt attempt) {
+        try {
+            Channel channel = open(attempt.api());
+            if (!attempt.result().complete(channel)) {
+                channel.unsafe().closeForcibly();
+            }
+        } catch (IOException e) {
+            if (ConnectFailures.noFileDescriptor(e)) {
+                attempt.result().completeExceptionally(e);
+            } else if (UnixSockets.isBusy(e)) {
+                problem.set(RoutingProblem.SOCKET_BUSY.of(socket.path(), IoErrorText.text(e)));
+                timer.after(RETRY, () -> enqueue(attempt));
+            } else if (UnixSockets.isChanging(e) && attempt.retries().incrementAndGet() <= UnixSockets.MAX_RETRIES) {
+                timer.after(RETRY, () -> enqueue(attempt));
+            } else {
+                problem.set(RoutingProblem.SOCKET_CLOSED.of(socket.path(), IoErrorText.text(e)));
+                setStopped(true);
+                attempt.result().completeExceptionally(new ConnectException("connection refused"));
+            }
+        }
+    }
 
-private Channel open(SocketApi api) throws IOException {
-Channel channel = UnixSockets.connect(socket.path(), socket.allowed(), api);
-problem.clear();
-setStopped(false);
-return channel;
-}
+    private Channel open(SocketApi api) throws IOException {
+        Channel channel = UnixSockets.connect(socket.path(), socket.allowed(), api);
+        problem.clear();
+        setStopped(false);
+        return channel;
+    }
 
-private void setStopped(boolean now) {
-if (stopped.getAndSet(now) != now) { stoppedOrStarted.run(); }
-}
+    private void setStopped(boolean now) {
+        if (stopped.getAndSet(now) != now) {
+            stoppedOrStarted.run();
+        }
+    }
 
-/** Makes a test connection only if the application was last seen stopped, because the application may log it. */
-@Override public Optional<Problem> checkPaths() {
-Optional<Problem> fault = UnixSockets.check(socket.path(), socket.allowed());
-if (fault.isPresent()) { setStopped(true); }
-else if (stopped.get()) {
-try { open(SocketApi.NIO).unsafe().closeForcibly(); }
-catch (IOException e) { setStopped(!UnixSockets.isBusy(e)); }
-}
-return fault;
-}
+    /** Makes a test connection only if the application was last seen stopped, because the application may log it. */
+    @Override
+    public Optional<Problem> checkPaths() {
+        Optional<Problem> fault = UnixSockets.check(socket.path(), socket.allowed());
+        if (fault.isPresent()) {
+            setStopped(true);
+        } else if (stopped.get()) {
+            try {
+                open(SocketApi.NIO).unsafe().closeForcibly();
+            } catch (IOException e) {
+                setStopped(!UnixSockets.isBusy(e));
+            }
+        }
+        return fault;
+    }
 
-@Override public boolean hasStopped() { return stopped.get(); }
+    @Override
+    public boolean hasStopped() {
+        return stopped.get();
+    }
 
-@Override public boolean isFailing() { return stopped.get(); }
+    @Override
+    public boolean isFailing() {
+        return stopped.get();
+    }
 
-@Override public Optional<Problem> problem() { return problem.get(); }
+    @Override
+    public Optional<Problem> problem() {
+        return problem.get();
+    }
 }

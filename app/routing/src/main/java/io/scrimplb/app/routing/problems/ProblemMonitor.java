@@ -115,7 +115,9 @@ public final class ProblemMonitor {
                 state.applications(),
                 reported,
                 state.causes(),
-                (application, endpoint) -> endpoint.isLocalTarget() ? closedSocket(application, endpoint, state.listed()) : watch(application, endpoint, watched, tried),
+                (application, endpoint) -> endpoint.isLocalTarget()
+                        ? closedSocket(application, endpoint, state.listed())
+                        : watch(application, endpoint, watched, tried),
                 failures,
                 now);
         Map<String, List<Judged>> endpoints = new HashMap<>();
@@ -177,18 +179,21 @@ public final class ProblemMonitor {
         return new Result(judged, sorted);
     }
 
-private EndpointStatus withLocalTarget(EndpointStatus endpoint) {
-String label = labels.apply(endpoint.address());
-return label.equals(endpoint.address()) || endpoint.isInTunnel() ? endpoint : endpoint.serving(label);
-}
+    private EndpointStatus withLocalTarget(EndpointStatus endpoint) {
+        String label = labels.apply(endpoint.address());
+        return label.equals(endpoint.address()) || endpoint.isInTunnel() ? endpoint : endpoint.serving(label);
+    }
 
-/** Returns a problem if the Unix socket of a static backend is unusable, even if no request has failed yet. */
-private static Optional<Problem> closedSocket(ApplicationStatus application, EndpointStatus endpoint, List<Problem> listed) {
-return listed.stream()
-.filter(problem -> problem.is(RoutingProblem.SOCKET_CLOSED) || problem.is(RoutingProblem.SOCKET_UNUSABLE))
-.filter(problem -> endpoint.label().equals("unix:" + problem.argument("socket")))
-.findFirst().map(problem -> RoutingProblem.PORT_CLOSED.about(application.name(), endpoint.label()));
-}
+    /** Returns a problem if the Unix socket of a static backend is unusable, even if no request has failed yet. */
+    private static Optional<Problem> closedSocket(
+            ApplicationStatus application, EndpointStatus endpoint, List<Problem> listed) {
+        return listed.stream()
+                .filter(problem ->
+                        problem.is(RoutingProblem.SOCKET_CLOSED) || problem.is(RoutingProblem.SOCKET_UNUSABLE))
+                .filter(problem -> endpoint.label().equals("unix:" + problem.argument("socket")))
+                .findFirst()
+                .map(problem -> RoutingProblem.PORT_CLOSED.about(application.name(), endpoint.label()));
+    }
 
     /**
      * Returns the display name for each member handle and tunnel address. Omits addresses that already have a label.

@@ -119,13 +119,15 @@ public record EndpointStatus(
         return socketAddress != null && TunnelAddress.is(socketAddress.getAddress());
     }
 
-/**
- * Returns whether the endpoint is a directory or Unix socket on this machine. Its address then only identifies it, and
- * should be neither displayed nor probed.
- */
-public boolean isLocalTarget() {
-return !origin.target().isEmpty() && socketAddress != null && socketAddress.getAddress().isLoopbackAddress();
-}
+    /**
+     * Returns whether the endpoint is a directory or Unix socket on this machine. Its address then only identifies it, and
+     * should be neither displayed nor probed.
+     */
+    public boolean isLocalTarget() {
+        return !origin.target().isEmpty()
+                && socketAddress != null
+                && socketAddress.getAddress().isLoopbackAddress();
+    }
 
     /**
      * Returns a copy that is displayed as {@code target}. The target is the directory or Unix socket behind this

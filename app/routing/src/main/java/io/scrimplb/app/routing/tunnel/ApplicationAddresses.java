@@ -1,7 +1,5 @@
 package io.scrimplb.app.routing.tunnel;
 
-import io.scrimplb.proxy.spec.LocalEndpoint;
-import org.jspecify.annotations.Nullable;
 import io.scrimplb.app.core.certificates.JdkCrypto;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
@@ -9,6 +7,7 @@ import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.TunnelMode;
+import io.scrimplb.proxy.spec.LocalEndpoint;
 import io.scrimplb.proxy.tunnel.TunnelTarget;
 import io.scrimplb.seed.address.HostAddresses;
 import io.scrimplb.seed.address.PrivateAddresses;
@@ -25,6 +24,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Determines the addresses at which a backend connects to its applications, for tunnels and local health checks.
@@ -120,16 +120,20 @@ public final class ApplicationAddresses implements LocalEndpoint.Finder {
                 >>> (Long.SIZE - HOST_NUMBER_BITS);
     }
 
-/** Sets the directories and Unix sockets of this process, which are identified by loopback addresses. */
-public void setLocalEndpoints(LocalEndpoint.Finder endpoints) { local = endpoints; }
+    /** Sets the directories and Unix sockets of this process, which are identified by loopback addresses. */
+    public void setLocalEndpoints(LocalEndpoint.Finder endpoints) {
+        local = endpoints;
+    }
 
-@Override public Optional<LocalEndpoint> find(InetSocketAddress address) {
-LocalEndpoint.Finder endpoints = local;
-return endpoints == null ? Optional.empty() : endpoints.find(address);
-}
+    @Override
+    public Optional<LocalEndpoint> find(InetSocketAddress address) {
+        LocalEndpoint.Finder endpoints = local;
+        return endpoints == null ? Optional.empty() : endpoints.find(address);
+    }
 
-private boolean isLocalEndpoint(int port) { return find(new InetSocketAddress(LOOPBACK, port)).isPresent(); }
-
+    private boolean isLocalEndpoint(int port) {
+        return find(new InetSocketAddress(LOOPBACK, port)).isPresent();
+    }
 
     /**
      * Records whether any load balancer runs on this machine.

@@ -1,8 +1,5 @@
 package io.scrimplb.app.routing.tunnel;
 
-import org.jspecify.annotations.Nullable;
-import io.scrimplb.proxy.filter.Responder;
-import io.scrimplb.proxy.h1.ResponderListener;
 import io.scrimplb.app.core.admin.AdminPorts;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.model.problem.Problem;
@@ -12,6 +9,8 @@ import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.TunnelPort;
+import io.scrimplb.proxy.filter.Responder;
+import io.scrimplb.proxy.h1.ResponderListener;
 import io.scrimplb.proxy.tunnel.Destination;
 import io.scrimplb.proxy.tunnel.TunnelAgent;
 import io.scrimplb.proxy.tunnel.TunnelTarget;
@@ -28,6 +27,7 @@ import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** Maintains a tunnel from a backend or child load balancer to each load balancer in its cluster view. Thread-safe. */
 public final class OutboundTunnels implements AutoCloseable {
@@ -47,9 +47,8 @@ public final class OutboundTunnels implements AutoCloseable {
     private final Worker worker = Worker.named("own-tunnels");
     private final TunnelAgent agent;
 
-/** Created on the tunnel thread for the first stream to a directory. */
-private @Nullable ResponderListener directories;
-
+    /** Created on the tunnel thread for the first stream to a directory. */
+    private @Nullable ResponderListener directories;
 
     /** The addresses of the load balancers in the cluster, by member ID. Guarded by {@code this}. */
     private Map<String, InetSocketAddress> present = Map.of();
@@ -70,23 +69,27 @@ private @Nullable ResponderListener directories;
         agent.refuseEndpoints(new AdminPorts(admin)::contains);
     }
 
-/** Creates the tunnels of a backend, which lead to its applications. */
-public OutboundTunnels(TunnelPort port, ApplicationAddresses applications) {
-this.port = port;
-this.agent = new TunnelAgent(port::secure, asked -> destination(asked, applications));
-agent.refuseEndpoints(new AdminPorts(applications::admin)::contains);
-agent.loops().dialer().addLocalEndpoints(applications);
-}
+    /** Creates the tunnels of a backend, which lead to its applications. */
+    public OutboundTunnels(TunnelPort port, ApplicationAddresses applications) {
+        this.port = port;
+        this.agent = new TunnelAgent(port::secure, asked -> destination(asked, applications));
+        agent.refuseEndpoints(new AdminPorts(applications::admin)::contains);
+        agent.loops().dialer().addLocalEndpoints(applications);
+    }
 
-private Destination destination(TunnelTarget asked, ApplicationAddresses applications) {
-List<InetSocketAddress> addresses = applications.offered(asked);
-if (asked.udp() || asked.host() != 0 || addresses.isEmpty() || !(applications.find(addresses.get(0)).orElse(null) instanceof Responder responder)) {
-return new Destination.Sockets(addresses);
-}
-if (directories == null) { directories = new ResponderListener(agent.loops()); }
-return new Destination.Listener(agent.loops().loops().get(0), directories.handlerFor(responder));
-}
-
+    private Destination destination(TunnelTarget asked, ApplicationAddresses applications) {
+        List<InetSocketAddress> addresses = applications.offered(asked);
+        if (asked.udp()
+                || asked.host() != 0
+                || addresses.isEmpty()
+                || !(applications.find(addresses.get(0)).orElse(null) instanceof Responder responder)) {
+            return new Destination.Sockets(addresses);
+        }
+        if (directories == null) {
+            directories = new ResponderListener(agent.loops());
+        }
+        return new Destination.Listener(agent.loops().loops().get(0), directories.handlerFor(responder));
+    }
 
     public synchronized void viewChanged(ClusterView view) {
         Map<String, InetSocketAddress> next = new HashMap<>();
@@ -117,8 +120,6 @@ return new Destination.Listener(agent.loops().loops().get(0), directories.handle
         wanted.addAll(absent.keySet());
         agent.follow(wanted);
     }
-
-
 
     /** Returns whether requests arrive through the tunnels and would be aborted if this process exited. */
     public boolean isInUse() {

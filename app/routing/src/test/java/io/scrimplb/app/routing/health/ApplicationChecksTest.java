@@ -1,6 +1,5 @@
 package io.scrimplb.app.routing.health;
 
-import java.util.Optional;
 import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -12,6 +11,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
@@ -27,7 +27,8 @@ final class ApplicationChecksTest {
         Semaphore checked = new Semaphore(0);
         int port = RefusingAddress.portForLater();
         HttpServer first = application(port, checked);
-        try (ApplicationChecks checks = new ApplicationChecks((name, ready) -> told.add(name + " " + ready), address -> Optional.empty())) {
+        try (ApplicationChecks checks =
+                new ApplicationChecks((name, ready) -> told.add(name + " " + ready), address -> Optional.empty())) {
             checks.follow(Map.of(
                     application(port, "/", "{\"health\":{\"path\":\"/\",\"up\":1}}"),
                     new InetSocketAddress(InetAddress.getLoopbackAddress(), port)));

@@ -12,7 +12,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Holds an application's current problem. The problem can change with every request, so logging is limited to once a
- * minute. Only one thread may modify an instance.
+ * minute. Thread-safe; the last change wins.
  */
 public final class ApplicationProblem {
 

@@ -43,7 +43,8 @@ public final class UnixSockets {
     private static final int MAX_PATH_BYTES = 107;
 
     /** How often a connection is attempted again while its path {@linkplain #isChanging keeps changing}. */
-public static final int MAX_RETRIES = 30;
+    public static final int MAX_RETRIES = 30;
+
     private static final long RETRY_MILLIS = 70;
 
     private static final String CHANGING =
@@ -173,8 +174,10 @@ public static final int MAX_RETRIES = 30;
         return true;
     }
 
-/** Returns whether {@link #connect} failed because the socket's path changed during the call. */
-public static boolean isChanging(IOException cause) { return CHANGING.equals(cause.getMessage()); }
+    /** Returns whether {@link #connect} failed because the socket's path changed during the call. */
+    public static boolean isChanging(IOException cause) {
+        return CHANGING.equals(cause.getMessage());
+    }
 
     /** Returns whether a connection failed only because the server's backlog is full. */
     public static boolean isBusy(Throwable cause) {

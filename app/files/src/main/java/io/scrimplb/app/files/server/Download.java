@@ -1,0 +1,73 @@
+package io.scrimplb.app.files.server;
+
+import io.netty.buffer.ByteBuf;
+import io.scrimplb.app.files.disk.DiskQueue;
+import io.scrimplb.proxy.filter.Responder;
+import io.scrimplb.proxy.http.LocalReply;
+import java.io.IOException;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends the remainder of a body. A piece is read only when the client has accepted the previous one, so a slow client
+ * occupies no thread and at most one piece of memory. Confined to the call's event loop.
+ */
+final class Download {
+    private final Responder.Call call;
+    private final Body body;
+    private final DiskQueue disk;
+    private final Consumer<IOException> failed;
+
+    /** The read in progress, during which the body must not be closed. */
+    private DiskQueue.@Nullable Ticket reading;
+
+    /** @param failed notified of a read error before the response is aborted */
+    Download(Responder.Call call, Body body, DiskQueue disk, Consumer<IOException> failed) {
+        this.call = call;
+        this.body = body;
+        this.disk = disk;
+        this.failed = failed;
+    }
+
+    /** Starts sending, and closes the body when the call has closed. */
+    void start() {
+        call.holdMemory(body.heldBytes());
+        call.onClose(this::stop);
+        readWhenWritable();
+    }
+
+    private void readWhenWritable() {
+        call.whenWritable(() -> reading = disk.resume(call, body::read, this::send, this::abort));
+    }
+
+    private void send(ByteBuf piece) {
+        endRead();
+        call.write(piece);
+        if (body.hasMore()) {
+            readWhenWritable();
+        } else {
+            call.end();
+        }
+    }
+
+    private void abort(IOException cause) {
+        endRead();
+        failed.accept(cause);
+        call.reply(LocalReply.UPSTREAM_RESET);
+    }
+
+    private void endRead() {
+        reading = null;
+        if (call.isClosed()) {
+            stop();
+        }
+    }
+
+    private void stop() {
+        if (reading == null) {
+            disk.execute(body::close);
+        } else {
+            reading.cancel();
+        }
+    }
+}

@@ -1,0 +1,251 @@
+package io.scrimplb.app.files.server;
+
+import io.scrimplb.app.files.catalogue.FilesProblem;
+import io.scrimplb.app.files.disk.DiskQueue;
+import io.scrimplb.app.files.php.PhpScript;
+import io.scrimplb.app.model.problem.QuotedText;
+import io.scrimplb.proxy.filter.RequestInfo;
+import io.scrimplb.proxy.filter.Responder;
+import io.scrimplb.proxy.http.HttpHeader;
+import io.scrimplb.proxy.http.LocalReply;
+import io.scrimplb.proxy.http.RequestPath;
+import io.scrimplb.proxy.spec.LocalContent;
+import io.scrimplb.proxy.telemetry.ErrorCause;
+import io.scrimplb.seed.io.IoErrorText;
+import java.io.EOFException;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.NoSuchFileException;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Answers a request that the cache cannot answer. Everything that needs the disk happens in one task on the site's
+ * {@link DiskQueue}. The task returns the step that continues the request on its event loop.
+ */
+final class FileRequest {
+    private static final LocalReply TOO_MANY_DOWNLOADS =
+            new LocalReply(503, ErrorCause.OVERLOADED, "too many downloads are in progress", 5);
+
+    private final Site site;
+    private final Responder.Call call;
+    private final RequestInfo request;
+
+    /** Whether the response may have several ranges. If not, a request for several ranges gets the whole file. */
+    private boolean mayBeMultipart;
+
+    /** The part of a request that runs on a disk thread. */
+    private interface DiskWork {
+        Runnable run(DocumentRoot root, Resolver resolver) throws IOException;
+    }
+
+    FileRequest(Site site, Responder.Call call) {
+        this.site = site;
+        this.call = call;
+        this.request = call.request();
+    }
+
+    /** @param lookup the access to the cache, or null if the method is neither GET nor HEAD */
+    void start(FileCache.@Nullable Lookup lookup) {
+        Optional<String> path = decodedPath(request.target());
+        if (path.isEmpty()) {
+            Response.of(400).begin(call);
+            return;
+        }
+        mayBeMultipart = request.header("Range").orElse("").contains(",") && reserve(ResponseLimits.Kind.MULTIPART);
+        submit(lookup, (root, resolver) -> resolve(path.get(), root, resolver, lookup));
+    }
+
+    /**
+     * Returns the decoded path of a request target. Returns empty if the target is not a path, contains an invalid
+     * escape or NUL byte, or escapes the root.
+     */
+    static Optional<String> decodedPath(String target) {
+        String path = withoutQuery(target);
+        boolean valid = path.startsWith("/")
+                && path.indexOf(0) < 0
+                && RequestPath.fault(path.getBytes(StandardCharsets.ISO_8859_1), 0, path.length()) == null;
+        return valid ? Optional.of(RequestPath.of(path).decoded()) : Optional.empty();
+    }
+
+    private static String withoutQuery(String target) {
+        int question = target.indexOf('?');
+        return question < 0 ? target : target.substring(0, question);
+    }
+
+    private boolean reserve(ResponseLimits.Kind kind) {
+        return site.limits().reserve(kind, site.application(), call);
+    }
+
+    private void submit(FileCache.@Nullable Lookup lookup, DiskWork work) {
+        DiskQueue.Ticket ticket = site.disk().submit(call, () -> runOnDisk(lookup, work), Runnable::run, this::fail);
+        call.onClose(ticket::cancel);
+    }
+
+    private Runnable runOnDisk(FileCache.@Nullable Lookup lookup, DiskWork work) throws IOException {
+        if (lookup != null) {
+            lookup.watch();
+        }
+        DocumentRoot root;
+        try {
+            root = new DocumentRoot(site.settings());
+        } catch (IOException e) {
+            // Answer 503 if the application's directory is unavailable. A 404 would tell caches and search engines that
+            // the pages are gone. FileServer.checkPaths() reports the problem to the operator.
+            return sending(Response.of(503));
+        }
+        Runnable next = work.run(root, new Resolver(site.settings(), root));
+        site.diskProblem().clear();
+        return next;
+    }
+
+    private Runnable resolve(String path, DocumentRoot root, Resolver resolver, FileCache.@Nullable Lookup lookup)
+            throws IOException {
+        Resolver.Answer answer = resolver.resolve(path);
+        Optional<Response> aboutSubstitute = checkSubstitute(Resolver.substitute(path, answer));
+        if (aboutSubstitute.isPresent()) {
+            return sending(aboutSubstitute.get());
+        }
+        if (answer instanceof Resolver.Script script) {
+            PhpScript found = new PhpScript(root.path(), script.file().path(), script.pathInfo());
+            return () -> run(found);
+        }
+        if (answer instanceof Resolver.Refusal refusal) {
+            return sending(Response.of(refusal.status().code()));
+        }
+        if (answer instanceof Resolver.AddSlash) {
+            // Redirect GET and HEAD with 301, and other methods with 308. After a 301, a client would turn a POST into
+            // a GET.
+            String query =
+                    request.target().substring(withoutQuery(request.target()).length());
+            return sending(Response.of(
+                    lookup != null ? 301 : 308, new HttpHeader("Location", RequestPath.encode(path) + "/" + query)));
+        }
+        if (lookup == null) {
+            return sending(Response.of(405, new HttpHeader("Allow", "GET, HEAD")));
+        }
+        if (answer instanceof Resolver.Listing listing) {
+            return () -> list(listing.directory(), root, resolver);
+        }
+        Resolver.StaticFile found = (Resolver.StaticFile) answer;
+        FileResponses responses = new FileResponses(root, request, mayBeMultipart);
+        Response response = responses.negotiate(found, resolver);
+        // Do not cache fallbacks or symlinked files, because they depend on directories that the cache does not watch.
+        String ownPath = path.endsWith("/") ? path + found.file().name() : path;
+        if (response.rest() == null
+                && request.method().equals("GET")
+                && found.file().path().equals(ownPath)
+                && responses.sources().stream().noneMatch(root::isLinked)) {
+            lookup.keep(
+                    response,
+                    responses.sources().stream().map(DocumentRoot.Entry::real).toList());
+        }
+        return sending(response);
+    }
+
+    /**
+     * Lets a load balancer find out or verify which file a request leads to. This matters when an index or fallback
+     * file is served, such as {@code /index.html} for {@code /}. See {@link LocalContent#FILE_HEADER}.
+     *
+     * @return the response, or empty if the request should be served normally
+     */
+    private Optional<Response> checkSubstitute(String substitute) {
+        String checked = request.header(LocalContent.FILE_HEADER).orElse(null);
+        if (LocalContent.QUESTION.equals(checked)) {
+            List<HttpHeader> headers = List.of(
+                    new HttpHeader(LocalContent.FILE_HEADER, substitute), new HttpHeader("Cache-Control", "no-store"));
+            return Optional.of(Response.withoutBody(Response.head(204, headers, -1)));
+        }
+        return LocalContent.allows(checked, substitute) ? Optional.empty() : Optional.of(Response.of(503));
+    }
+
+    private void list(DocumentRoot.Entry directory, DocumentRoot root, Resolver resolver) {
+        if (reserve(ResponseLimits.Kind.LISTING)) {
+            DiskQueue.Ticket ticket = site.disk()
+                    .resume(call, () -> DirectoryListing.of(directory, root, resolver), this::send, this::fail);
+            call.onClose(ticket::cancel);
+        } else {
+            call.reply(TOO_MANY_DOWNLOADS);
+        }
+    }
+
+    private void run(PhpScript script) {
+        if (!call.isClosed()) {
+            site.php().orElseThrow().run(call, script, this::redirectInternally);
+        }
+    }
+
+    /** Sends the file that a script has named in {@code X-Accel-Redirect}, whatever the method of the request. */
+    private void redirectInternally(String target, List<HttpHeader> kept) {
+        // The other headers describe the file, so they must not apply to an error page.
+        HttpHeader[] cookies =
+                kept.stream().filter(header -> header.is("Set-Cookie")).toArray(HttpHeader[]::new);
+        Optional<String> path = decodedPath(target);
+        // Like nginx, refuse "..", because scripts often append a name from the client to the user's own directory.
+        if (path.isEmpty() || (RequestPath.decode(withoutQuery(target)) + "/").contains("/../")) {
+            logRefusal(target, "it is not a valid absolute path without \"..\"");
+            Response.of(404, cookies).begin(call);
+            return;
+        }
+        submit(null, (root, resolver) -> {
+            Resolver.Answer answer = resolver.internal(path.get());
+            if (answer instanceof Resolver.StaticFile found) {
+                return sending(new FileResponses(root, request, mayBeMultipart).withHeaders(found.file(), kept));
+            }
+            int status = ((Resolver.Refusal) answer).status().code();
+            logRefusal(
+                    target,
+                    status == 502
+                            ? "its directory is not listed in files.internal"
+                            : "there is no such file that may be sent");
+            return sending(Response.of(status, cookies));
+        });
+    }
+
+    private void logRefusal(String target, String reason) {
+        site.php()
+                .orElseThrow()
+                .log("X-Accel-Redirect to " + QuotedText.quote(target) + " was refused, because " + reason);
+    }
+
+    private Runnable sending(Response response) {
+        return () -> send(response);
+    }
+
+    private void send(Response response) {
+        Body rest = response.rest();
+        if (rest == null) {
+            response.begin(call);
+        } else if (reserve(ResponseLimits.Kind.DOWNLOAD)) {
+            new Download(call, rest, site.disk(), this::report).start();
+            response.begin(call);
+        } else {
+            response.start().release();
+            site.disk().execute(rest::close);
+            call.reply(TOO_MANY_DOWNLOADS);
+        }
+    }
+
+    private void fail(IOException cause) {
+        if (cause instanceof DiskQueue.UnavailableException unavailable) {
+            call.reply(unavailable.reply());
+        } else if (cause instanceof AccessDeniedException) {
+            send(Response.of(403));
+        } else if (cause instanceof NoSuchFileException) {
+            send(Response.of(404));
+        } else {
+            report(cause);
+            send(Response.of(500));
+        }
+    }
+
+    /** Reports a read error as a problem. A file that is overwritten during its download is not a fault of the disk. */
+    private void report(IOException cause) {
+        if (!(cause instanceof DiskQueue.UnavailableException || cause instanceof EOFException)) {
+            site.diskProblem()
+                    .set(FilesProblem.FILE_UNREADABLE.of(site.settings().dir(), IoErrorText.text(cause)));
+        }
+    }
+}

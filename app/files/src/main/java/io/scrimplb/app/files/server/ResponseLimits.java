@@ -1,0 +1,41 @@
+package io.scrimplb.app.files.server;
+
+import io.scrimplb.app.files.disk.Quota;
+import io.scrimplb.proxy.filter.Responder;
+import io.scrimplb.proxy.transport.ClientAddresses;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * Limits the expensive responses that a process sends at the same time. One client can use a third of each capacity,
+ * and one application almost half; see {@link Quota}. Thread-safe.
+ */
+final class ResponseLimits {
+    enum Kind {
+        /** A response that keeps a file open. Small files are read at once and do not count. */
+        DOWNLOAD(6144),
+        /** A response with several ranges, which keeps the headers of all its parts in memory. */
+        MULTIPART(96),
+        /** A directory listing, which keeps its names in memory. They also count in the proxy's budget. */
+        LISTING(192);
+
+        final int capacity;
+
+        Kind(int capacity) {
+            this.capacity = capacity;
+        }
+    }
+
+    private final Map<Kind, Quota> quotas = new ConcurrentHashMap<>();
+
+    /** Counts a response until its call closes. Returns false if there is no room, or if the call has already closed. */
+    boolean reserve(Kind kind, String application, Responder.Call call) {
+        Quota quota = quotas.computeIfAbsent(kind, key -> new Quota());
+        long client = ClientAddresses.clientKey(call.request().client());
+        if (call.isClosed() || !quota.take(application, client, 1, kind.capacity)) {
+            return false;
+        }
+        call.onClose(() -> quota.release(application, client, 1));
+        return true;
+    }
+}

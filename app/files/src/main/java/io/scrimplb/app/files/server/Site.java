@@ -1,0 +1,16 @@
+package io.scrimplb.app.files.server;
+
+import io.scrimplb.app.core.config.LocalTarget;
+import io.scrimplb.app.files.disk.DiskQueue;
+import io.scrimplb.app.files.php.PhpServer;
+import io.scrimplb.app.routing.local.server.ApplicationProblem;
+import java.util.Optional;
+
+/** The settings and resources that the requests of one application share. */
+record Site(
+        String application,
+        LocalTarget.Directory settings,
+        DiskQueue disk,
+        ApplicationProblem diskProblem,
+        Optional<PhpServer> php,
+        ResponseLimits limits) {}

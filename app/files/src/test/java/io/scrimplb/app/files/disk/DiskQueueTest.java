@@ -1,0 +1,81 @@
+package io.scrimplb.app.files.disk;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Semaphore;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+final class DiskQueueTest {
+    private final Semaphore disk = new Semaphore(0);
+    private final List<String> results = new CopyOnWriteArrayList<>();
+    private DiskQueue queue;
+
+    @AfterEach
+    void releaseThreads() {
+        disk.release(DiskQueue.MAX_THREADS);
+    }
+
+    @Test
+    void aClientThatFillsItsShareNeitherBlocksNorDelaysAnother() throws IOException {
+        hang(Duration.ofHours(1));
+        for (int i = 0; i <= DiskQueue.MAX_WAITING_PER_CLIENT; i++) {
+            submit("2001:db8:0:" + i + "::1");
+        }
+        submit("192.0.2.1");
+        assertThat(results).containsExactly("too many requests are waiting for the disk");
+
+        disk.release();
+
+        await().until(() -> results.size() == DiskQueue.MAX_WAITING_PER_CLIENT + 2);
+        assertThat(results.indexOf("192.0.2.1")).isEqualTo(2);
+    }
+
+    @Test
+    void aFullQueueAcceptsOnlyTransfersInProgressUntilATaskIsCancelled() throws IOException {
+        hang(Duration.ofHours(1));
+        DiskQueue.Ticket first = submit("192.0.2.200");
+        for (int i = 1; i <= DiskQueue.MAX_WAITING; i++) {
+            submit("192.0.2." + i % 100);
+        }
+        assertThat(results).containsExactly("too many requests are waiting for the disk");
+
+        first.cancel();
+        submit("192.0.2.201");
+        queue.resume(new StubCall("192.0.2.1").call(), () -> "resumed", results::add, cause -> {});
+        disk.release();
+
+        await().until(() -> results.size() == DiskQueue.MAX_WAITING + 3);
+        assertThat(results).contains("192.0.2.201", "resumed").doesNotContain("192.0.2.200");
+    }
+
+    @Test
+    void refusesWorkWhileAllThreadsHang() throws IOException {
+        hang(Duration.ZERO);
+
+        submit("192.0.2.1");
+
+        assertThat(results).containsExactly("the disk of this site is not responding");
+        assertThat(queue.isStalled()).isTrue();
+        releaseThreads();
+        await().until(() -> !queue.isStalled());
+    }
+
+    private void hang(Duration timeout) {
+        queue = new DiskQueue("test", timeout);
+        for (int i = 0; i < DiskQueue.MAX_THREADS; i++) {
+            queue.execute(disk::acquireUninterruptibly);
+        }
+        await().until(() -> disk.getQueueLength() == DiskQueue.MAX_THREADS);
+    }
+
+    private DiskQueue.Ticket submit(String client) throws IOException {
+        return queue.submit(
+                new StubCall(client).call(), () -> client, results::add, cause -> results.add(cause.getMessage()));
+    }
+}

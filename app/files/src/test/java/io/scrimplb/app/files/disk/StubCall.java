@@ -1,0 +1,42 @@
+package io.scrimplb.app.files.disk;
+
+import io.netty.channel.embedded.EmbeddedChannel;
+import io.scrimplb.proxy.filter.RequestInfo;
+import io.scrimplb.proxy.filter.Responder;
+import java.io.IOException;
+import java.lang.reflect.Proxy;
+import java.net.InetAddress;
+import java.util.ArrayList;
+import java.util.List;
+
+/** A call from a given client, whose tasks run immediately and whose timers never fire. */
+public final class StubCall {
+    private final List<Runnable> cleanups = new ArrayList<>();
+    private final Responder.Call call;
+
+    public StubCall(String client) throws IOException {
+        var request = new RequestInfo("GET", "site.test", "/", "/", List.of(), InetAddress.getByName(client), false);
+        call = (Responder.Call) Proxy.newProxyInstance(
+                getClass().getClassLoader(),
+                new Class<?>[] {Responder.Call.class},
+                (proxy, method, arguments) -> switch (method.getName()) {
+                    case "request" -> request;
+                    case "eventLoop" -> new EmbeddedChannel().eventLoop();
+                    case "isClosed" -> false;
+                    case "onClose" -> cleanups.add((Runnable) arguments[0]);
+                    case "execute" -> {
+                        ((Runnable) arguments[0]).run();
+                        yield null;
+                    }
+                    default -> throw new UnsupportedOperationException(method.getName());
+                });
+    }
+
+    public Responder.Call call() {
+        return call;
+    }
+
+    public void close() {
+        cleanups.forEach(Runnable::run);
+    }
+}
