@@ -31,6 +31,7 @@ import io.scrimplb.proxy.spec.QueueSpec;
 import io.scrimplb.proxy.spec.RouteSpec;
 import io.scrimplb.proxy.spec.TcpListenerSpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;
+import io.scrimplb.proxy.transport.SocketApi;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetSocketAddress;
@@ -273,10 +274,12 @@ final class LocalEndpointsTest {
 
     @ParameterizedTest
     @EnumSource(names = {"AUTO", "NIO"})
-    void aTcpSessionWithASocketSurvivesAHalfCloseOfEitherSide(Transport transport) throws IOException {
+    void aTcpSessionWithASocketSurvivesAHalfClose(Transport transport) throws IOException {
         ServerSocketChannel application = listen();
         var address = new InetSocketAddress("127.0.0.1", proxyTo(transport, EndpointProtocol.RAW, serve(socket())));
-        for (int first = 0; first < 2; first++) {
+        // With NIO, Netty closes a Unix socket at the end of its input, so only the client can finish first.
+        boolean epoll = transport == Transport.AUTO && SocketApi.EPOLL.missing() == null;
+        for (int first : epoll ? List.of(0, 1) : List.of(0)) {
             SocketChannel[] sides = {closing(SocketChannel.open(address)), closing(application.accept())};
             for (int side : List.of(first, 1 - first)) {
                 sides[side].write(ISO_8859_1.encode("bye"));
