@@ -74,8 +74,8 @@ final class BackendApplications implements BackendCore.Applications, Announcer.A
         backend.cluster().watchAddress(address -> announcer.moved(ClusterAddress.announced(config.cluster(), address)));
         if (announcement().applications().isEmpty()
                 && DockerConfig.of(config, Role.BACKEND).isEmpty()) {
-            log.warn("nothing to announce yet: define an application with 'scrimp add', with --app NAME=PORT, in"
-                    + " \"applications\", or in a file in application-config-dir");
+            log.warn(
+                    "nothing to announce yet: add an application with 'scrimp add' or --app NAME=PORT. You can also define one under 'applications', or in a file in application-config-dir");
         }
     }
 

@@ -93,7 +93,8 @@ class ImageLabelsIT {
         for (int i = 0; i < 20; i++) {
             assertThat(HttpClientConnection.get(port, "vault.test", "/").body()).isEqualTo("vault / null");
         }
-        assertThat(problems()).contains("container evil is not served", inImage ? "of its image" : "different filters");
+        assertThat(problems())
+                .contains("container evil is not served", inImage ? "from its image" : "different filters");
     }
 
     @Test

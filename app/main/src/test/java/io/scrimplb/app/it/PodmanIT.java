@@ -233,7 +233,7 @@ class PodmanIT {
                 .environment("SCRIMP_CLUSTER_SECRET", ContainersIT.SECRET)
                 .start();
 
-        backend.awaitLog("container inherits is not served: labels and variables of its image are ignored");
+        backend.awaitLog("container inherits is not served: its settings are inherited from its image");
         balancer.awaitLog("application own");
         assertThat(balancer.stderr()).noneMatch(line -> line.contains("vault"));
     }

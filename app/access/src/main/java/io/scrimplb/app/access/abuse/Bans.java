@@ -220,8 +220,8 @@ public final class Bans implements Feature {
         }
         return first.isLoopbackAddress() || first.isSiteLocalAddress() || first.getAddress()[0] == (byte) 0xfd
                 ? Optional.of(network
-                        + " is private; if a proxy or NAT in front of the load balancer uses such an address, all"
-                        + " its clients are locked out")
+                        + " is private; if a proxy or NAT in front of the load balancer uses such an address, this"
+                        + " ban locks out every client behind that proxy or NAT")
                 : Optional.empty();
     }
 

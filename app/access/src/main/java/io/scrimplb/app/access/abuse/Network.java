@@ -49,8 +49,9 @@ public record Network(long high, long low, int length) implements Comparable<Net
         low &= lowMask(length);
         if (length > BITS || length < (isIpv4(high, low) ? MAPPED_BITS + WIDEST_IPV4 : WIDEST_IPV6)) {
             throw new IllegalArgumentException(
-                    "would lock out much of the Internet; ban at most a /" + WIDEST_IPV4 + " of IPv4 or a /"
-                            + WIDEST_IPV6 + " of IPv6, or use the allow filter to admit only certain networks");
+                    "would lock out much of the Internet; the largest network that can be banned is /" + WIDEST_IPV4
+                            + " for IPv4 and /" + WIDEST_IPV6
+                            + " for IPv6. To admit only certain networks, use the 'allow' filter");
         }
     }
 

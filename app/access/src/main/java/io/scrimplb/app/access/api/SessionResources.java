@@ -196,7 +196,7 @@ public final class SessionResources {
                                             + " to get a new one")));
         }
         if (!body.has("user") || !body.has("password")) {
-            return now(Reply.text(400, "the request must contain either a ticket, or a user and a password"));
+            return now(Reply.text(400, "the request must contain either 'ticket' or both 'user' and 'password'"));
         }
         // Read the configuration once, so that the hash and the role stay consistent during a concurrent reload.
         ConsoleConfig users =
@@ -296,8 +296,8 @@ public final class SessionResources {
         if (published.isEmpty() && admin.isEmpty()) {
             return now(Reply.text(
                     409,
-                    "the console is not served at any address; set admin-address, or set console.domain"
-                            + " and configure certificates"));
+                    "the console is not served at any address; set admin-address or console.domain (a domain also"
+                            + " needs a certificate)"));
         }
         String base = published.orElseGet(() -> adminUrl(admin.orElseThrow()));
         Optional<String> forward = published.isPresent() ? Optional.empty() : sshForward(admin.orElseThrow());

@@ -60,7 +60,7 @@ final class ForwardLogin implements Login {
      * could bypass the service's path-based access rules.
      */
     private static final LocalReply DOT_SEGMENT = LocalReply.ambiguousPath(
-            "the path is ambiguous: some servers would read part of it as a dot segment or a host name");
+            "the path is ambiguous: some servers would read part of it as '.', '..' or a host name");
 
     private final LoginConfig config;
     private final LoginConfig.Forward service;

@@ -151,7 +151,8 @@ final class OidcLogin implements Login {
         LoginAttempt attempt = attempt(response.getOrDefault("state", ""), browser, keys);
         if (attempt == null) {
             return LoginPages.failed(
-                    "The login took too long or was started in another browser, or your browser blocks" + " cookies.",
+                    "The login took too long or was started in another browser. If this keeps happening, check that"
+                            + " your browser accepts" + " cookies.",
                     "/");
         }
         if (response.containsKey("error")

@@ -31,13 +31,13 @@ public enum AccessProblem implements ProblemCode {
             "login",
             "The login {name} does not work",
             "Its 'url' leads to a load balancer, so clients get 503.",
-            "Name the application behind that URL in the login's 'application' setting.")),
+            "Set the login's 'application' to the name of the application that serves that URL.")),
     LOGIN_HANDSHAKE_FAILED(error(
             "login",
             "The login {name} does not work",
             "{service} cannot be reached over HTTPS, so clients get 503.",
-            "The log gives the reason. If the service uses a private CA, make it a static backend with"
-                    + " backend-tls, and name that backend in the login's 'application' setting.")),
+            "The log gives the reason. If the service uses a private CA, define the service as a static backend with"
+                    + " 'backend-tls'. Then set the login's 'application' to the name of that backend.")),
     LOGIN_SERVICE_UNREACHABLE(error(
             "login",
             "The login {name} does not work",

@@ -78,7 +78,8 @@ public record BanCommands(CommandContext context) {
         Supplier<Optional<String>> file = CommandSpecs.option(
                 spec,
                 "FILE",
-                "Reads addresses from a file, one per line; # and ; start a comment. Use - for standard" + " input",
+                "Reads addresses from a file, one per line. Comments begin with '#' or ';'. Use '-' for standard"
+                        + " input",
                 "--file");
         return CommandSpecs.runs(spec, () -> {
             List<Network> all = new ArrayList<>(given(named));

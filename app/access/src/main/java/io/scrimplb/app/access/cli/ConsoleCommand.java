@@ -64,8 +64,8 @@ public record ConsoleCommand(CommandContext context) {
         }
         link.sshForward()
                 .ifPresent(ports -> context.err()
-                        .println("To open it on another computer, first run this there:  ssh -L " + ports + " "
-                                + sshTarget()));
+                        .println("To open the link on another computer, first run this on that computer:  ssh -L "
+                                + ports + " " + sshTarget()));
     }
 
     /**

@@ -25,7 +25,8 @@ public final class AutoBanSchema implements ConfigSection {
                     Key.of(
                                     "period",
                                     TIME,
-                                    "Time it takes for a client's count of failed logins to fall from the 'failures' limit to zero.")
+                                    "How quickly failed logins are forgotten. A client's count falls from the"
+                                            + " 'failures' limit to zero over this period.")
                             .defaultsTo("10m"),
                     Key.of("duration", TIME, "How long the ban lasts.").defaultsTo("15m"),
                     Key.of(

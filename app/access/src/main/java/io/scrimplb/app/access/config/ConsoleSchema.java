@@ -38,7 +38,7 @@ public final class ConsoleSchema implements ConfigSection {
     private static final Key<String> LOGIN = Key.of(
             "login",
             ScalarTypes.NAME,
-            "Name of the login that authenticates the users listed in 'emails' and 'groups'. Its domains"
+            "Name of the login that authenticates the users listed in 'emails' and 'groups'. That login's 'domains'"
                     + " must include the console's domain.");
 
     private static final Key<Map<String, String>> USERS = Key.of(
@@ -125,7 +125,8 @@ public final class ConsoleSchema implements ConfigSection {
             return Optional.of("is not defined in 'logins'; add it there, or correct the name");
         }
         if (!console.is(DOMAIN, login.get()::covers)) {
-            return Optional.of("requires a console domain that is covered by the login's domains; set both");
+            return Optional.of(
+                    "requires a console domain that the login covers; set console.domain, and add that domain to the login's 'domains'");
         }
         if (login.get().kind() instanceof LoginConfig.Forward forward
                 && forward.signIn().orElse("").startsWith("/")) {

@@ -34,7 +34,8 @@ public final class LoginSchema implements ConfigSection {
         if (text.matches("[\\w.~!#$%&'+^`|-]{1,128}\\*?")) {
             return text.replace("*", "");
         }
-        throw new BadValueException("must be a cookie name or a prefix of one, not " + QuotedText.quote(text));
+        throw new BadValueException(
+                "must be a cookie name or the beginning of a cookie name, not " + QuotedText.quote(text));
     });
 
     private static final ScalarType<String> SIGN_IN_URL = new ScalarType<>("URL or path", text -> {
@@ -79,8 +80,8 @@ public final class LoginSchema implements ConfigSection {
     private static final Key<String> APPLICATION = Key.of(
                     "application",
                     ScalarTypes.NAME,
-                    "Name of the application that serves the address in 'url', if the auth service is"
-                            + " behind this load balancer. Default: the load balancer connects to the host in"
+                    "If the auth service runs behind this load balancer, set this key to the service's application"
+                            + " name. Default: the load balancer connects to the host in"
                             + " 'url'.")
             .protective();
 
@@ -115,7 +116,7 @@ public final class LoginSchema implements ConfigSection {
     private static final Key<List<String>> SCOPES = Key.of(
             "scopes",
             new ListType<>("scopes", ScalarTypes.TEXT),
-            "Scopes to request in addition to openid. Default: email, profile and groups, if the provider"
+            "Scopes to request in addition to 'openid'. Default: 'email', 'profile' and 'groups', if the provider"
                     + " supports them.");
 
     private static final Key<Duration> SESSION_TIME = Key.of(

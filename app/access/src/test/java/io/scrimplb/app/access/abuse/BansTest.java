@@ -409,7 +409,7 @@ class BansTest {
         assertThat(a.ban("172.17.0.1", HOUR).warnings())
                 .singleElement()
                 .asString()
-                .contains("locked out");
+                .contains("locks out");
         assertThat(a.unban("192.0.2.1").warnings())
                 .containsExactly("192.0.2.1 is still banned as part of 192.0.2.0/24");
         assertThat(a.unban(CLIENT).warnings()).containsExactly(CLIENT + " is not in the list of bans");

@@ -42,12 +42,12 @@ public final class AcmeSchema implements ConfigSection {
     private static final Key<String> DNS_ZONE = Key.of(
             "zone",
             NetworkTypes.EXACT_DOMAIN,
-            "Zone to update at the provider, for names inside that zone. Default: the zone of each name is"
+            "Zone to update at the provider. Applies only to names inside that zone. Default: the zone of each name is"
                     + " looked up in DNS.");
     private static final Key<List<HostPort>> RESOLVERS = Key.of(
             "resolvers",
             new ListType<>("host:port", NetworkTypes.HOST_PORT),
-            "DNS resolvers that have the same view of your zones as the CA, such as 1.1.1.1:53. Default:"
+            "DNS resolvers to query, such as 1.1.1.1:53. They must return the same records that the CA sees. Default:"
                     + " the resolvers in /etc/resolv.conf.");
     private static final Key<Values> DNS = Key.of(
             "dns",
@@ -64,7 +64,7 @@ public final class AcmeSchema implements ConfigSection {
                     "challenge",
                     ScalarTypes.choice("challenge", AcmeConfig.Challenge.class),
                     "How to prove to the CA that you control a name. 'auto' tries http-01 first, then"
-                            + " falls back to tls-alpn-01, and to dns-01 if 'dns' is set. Wildcards always use"
+                            + " tls-alpn-01, then dns-01 (if 'dns' is set). Wildcards always use"
                             + " dns-01.")
             .defaultsTo("auto");
     private static final Key<Boolean> CHECK = Key.of(
@@ -82,7 +82,8 @@ public final class AcmeSchema implements ConfigSection {
     private static final Key<Values> ACME = Key.of(
             "acme",
             ObjectType.optional(EMAIL, TERMS, DIRECTORY, CA, DNS, DNS_HOOK, CHALLENGE, CHECK, HTTP_PORT),
-            "Orders certificates automatically, from Let's Encrypt by default. Changing it requires a" + " restart.");
+            "Orders certificates automatically, from Let's Encrypt by default. Changing these settings requires a"
+                    + " restart.");
 
     @Override
     public Key<Values> key() {
@@ -121,7 +122,7 @@ public final class AcmeSchema implements ConfigSection {
             problems.add(
                     acme.origin(CHALLENGE),
                     acme.path(DNS),
-                    "is required with challenge dns-01; configure your DNS provider there, or set dns-hook");
+                    "is required with challenge dns-01; configure your DNS provider under this key, or set 'dns-hook'");
         }
         // HTTP-01 needs a plain HTTP port. The port need not be 80, because a proxy in front may forward the CA's
         // requests.

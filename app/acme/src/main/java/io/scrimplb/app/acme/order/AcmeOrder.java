@@ -203,7 +203,7 @@ final class AcmeOrder {
                 throw e;
             }
             LOG.debug(
-                    "the CA refused an order for {} that refers to the certificate it replaces: {}",
+                    "the CA refused an order for {} that was marked as replacing an earlier certificate: {}",
                     host,
                     e.getMessage());
             order = login.newOrder().domain(host).create();

@@ -16,7 +16,7 @@ public enum AcmeProblem implements ProblemCode {
             "certificate",
             "No certificate can be ordered for {name}",
             "{name} is not a host name that a CA accepts.",
-            "Use a name with two or more labels that consist of letters, digits and hyphens.")),
+            "Use a name such as example.com, with at least one dot and otherwise only letters, digits and hyphens.")),
     ACME_HOST_IS_ADDRESS(error(
             "certificate",
             "No certificate can be ordered for {name}",
@@ -35,7 +35,7 @@ public enum AcmeProblem implements ProblemCode {
     ACME_TOO_MANY_HOSTS(error(
             "certificate",
             "No certificate can be ordered for {name}",
-            "{name} exceeds the limit of {limit} hosts with automatic certificates.",
+            "At most {limit} hosts can have automatic certificates, and {name} would exceed that limit.",
             "Use a wildcard domain, or provide a certificate file.")),
     ACME_CERTIFICATES_NOT_SAVED(warning(
             "acme",

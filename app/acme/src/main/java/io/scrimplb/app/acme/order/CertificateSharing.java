@@ -194,7 +194,7 @@ final class CertificateSharing {
             if (otherAuthority.add(id)) {
                 LOG.warn(
                         "load balancer {} gets its certificates from another CA, so no certificates are"
-                                + " shared with it",
+                                + " shared with that load balancer",
                         id);
             }
             return;

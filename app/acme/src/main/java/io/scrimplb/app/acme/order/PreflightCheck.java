@@ -127,8 +127,8 @@ final class PreflightCheck {
                 .filter(address -> isForeign(address, own))
                 .findFirst()
                 .map(foreign -> host + " resolves to " + foreign.getHostAddress()
-                        + ", which is not one of the load balancers; correct the DNS record, or set acme.check to"
-                        + " false if that is the address of your proxy");
+                        + ", which is not one of the load balancers; correct the DNS record. If that address belongs"
+                        + " to your proxy, set acme.check to false");
     }
 
     /**

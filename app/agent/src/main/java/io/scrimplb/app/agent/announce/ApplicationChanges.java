@@ -209,8 +209,9 @@ public final class ApplicationChanges implements MembershipEvents {
         ApplicationFile invalid =
                 found.filter(file -> file.endpoints(name).isEmpty()).orElse(null);
         if (invalid != null && !atSocket) {
-            throw new RefusedException(
-                    invalid.path() + " contains an error; correct it on its machine with: scrimp edit " + name);
+            throw new RefusedException(invalid.path()
+                    + " contains an error; to correct the file, run this on the application's machine: scrimp edit "
+                    + name);
         }
         if (invalid != null && invalid.text().isEmpty()) {
             throw new RefusedException(invalid.path() + " is empty or cannot be read; correct or delete it yourself");
@@ -225,7 +226,7 @@ public final class ApplicationChanges implements MembershipEvents {
         if (origin instanceof ValueOrigin.InFile) {
             return "it is defined in " + origin + "; change it there, and run: scrimp reload";
         }
-        return "it is defined by " + origin + "; change that, and restart Scrimp LB";
+        return "it is defined by " + origin + "; change that definition and restart Scrimp LB";
     }
 
     /**
@@ -288,8 +289,8 @@ public final class ApplicationChanges implements MembershipEvents {
     }
 
     private static RefusedException uneditable(String name, UneditableException cause) {
-        return new RefusedException(
-                "its file cannot be changed, because " + cause.getMessage() + "; use: scrimp edit " + name);
+        return new RefusedException("the application's file cannot be changed, because " + cause.getMessage()
+                + "; use: scrimp edit " + name);
     }
 
     private static Change checked(Change change) {
@@ -301,7 +302,7 @@ public final class ApplicationChanges implements MembershipEvents {
         for (ApplicationDefinition former : change.before().applications()) {
             if (change.after().endpoints(former.name()).isEmpty()) {
                 throw new IllegalArgumentException("the file would no longer define " + former.name()
-                        + "; keep that name, and use 'scrimp remove' to remove an application");
+                        + "; keep that name in the file. To remove the application, use 'scrimp remove'");
             }
         }
         if (change.after().applications().isEmpty()) {

@@ -158,7 +158,7 @@ final class ApplicationProbe implements AutoCloseable {
                     tried.stream().map(AddressText::of).collect(Collectors.joining(" or ")),
                     application.protocol().usesTcp() ? "the port " + reason : "nothing listens on this UDP port",
                     tried.size() == 1 && !tried.get(0).getAddress().isLoopbackAddress()
-                            ? "start it, make it listen on that address, or set advertise-address"
+                            ? "check that the application is running and listens on that address, or set advertise-address"
                             : "start it, or correct its port");
         }
         places.merge(application, tried.get(0), (last, usual) -> tried.contains(last) ? last : usual);

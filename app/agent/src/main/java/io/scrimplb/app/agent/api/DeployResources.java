@@ -122,7 +122,7 @@ public final class DeployResources {
             return Optional.of(Reply.text(
                     403,
                     "only root and the user that runs this process may set a new target; run the"
-                            + " command on its machine as one of those users, or send the admin-token"));
+                            + " command as one of those users on the application's machine, or send the admin-token"));
         }
         return ApplicationTarget.path(target).flatMap(changes::exposure).map(why -> Reply.text(409, why));
     }

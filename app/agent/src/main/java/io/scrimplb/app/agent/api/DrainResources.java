@@ -26,7 +26,7 @@ public final class DrainResources {
 
     private static final Reply NO_BACKEND = Reply.text(
             404,
-            "this is a load balancer without applications of its own; drain a backend with scrimp drain --backend NAME, or with"
+            "this is a load balancer without applications of its own; drain a backend with 'scrimp drain --backend NAME' or"
                     + " PATCH /api/v1/config/members/NAME");
 
     /** The response to a drain, undrain or drain status request. {@link DrainStatus} describes the fields. */

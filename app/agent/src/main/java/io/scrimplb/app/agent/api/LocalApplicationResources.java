@@ -37,8 +37,9 @@ public final class LocalApplicationResources {
 
     private static final Reply FORBIDDEN = Reply.text(
             403,
-            "only root and the user that runs this process may change its applications; run the command on"
-                    + " its machine as one of those users, log in with the link from 'scrimp console', or send the"
+            "only root and the user that runs this process may change its applications; run the command as one of"
+                    + " those users on the same machine. Alternatively, log in with the link from 'scrimp"
+                    + " console' or send the"
                     + " admin-token");
 
     /**

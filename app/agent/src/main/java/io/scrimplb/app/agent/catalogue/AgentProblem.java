@@ -19,7 +19,7 @@ public enum AgentProblem implements ProblemCode {
     APPLICATION_FILE_MISSING(error(
             Subject.APPLICATION_FILE,
             "A file in apps.d on {machine} is broken",
-            "No valid file defines {application} any more. It keeps its previous definition until the errors"
+            "No valid file defines {application} any more. The application keeps its previous definition until the errors"
                     + " are fixed.",
             "Correct the files that have errors.")),
     ADDED_APPLICATIONS_UNREADABLE(error(
@@ -41,7 +41,7 @@ public enum AgentProblem implements ProblemCode {
     APPLICATION_PORT_RESERVED(error(
             "definitions",
             "An application on {machine} is not served",
-            "{application} is skipped, because this process serves a directory or socket at port {port}.",
+            "{application} is skipped, because this process already uses port {port} to serve a directory or socket.",
             "Correct its application-port.")),
     APPLICATION_HOST_UNKNOWN(error(
             "definitions",
@@ -51,7 +51,7 @@ public enum AgentProblem implements ProblemCode {
     APPLICATION_HOST_STALE(error(
             "definitions",
             "An application on {machine} may have an outdated address",
-            "The host {host} of {application} cannot be resolved, so its last address is used.",
+            "The host {host} of {application} cannot be resolved, so the host's last known address is used.",
             "Correct its address, or fix the DNS server.")),
     APPLICATION_ADDRESS_RESERVED(error(
             "definitions",
@@ -62,7 +62,8 @@ public enum AgentProblem implements ProblemCode {
             "docker",
             "{machine} cannot find its container engine",
             "Containers cannot be listed: {error}.",
-            "Start the engine (for Podman: systemctl enable --now podman.socket) and mount its socket, or"
+            "Start the engine (for Podman: systemctl enable --now podman.socket) and mount its socket. If the"
+                    + " socket is elsewhere,"
                     + " correct DOCKER_HOST or docker.socket.")),
     ENGINE_UNREACHABLE(error(
             "docker",
@@ -80,7 +81,8 @@ public enum AgentProblem implements ProblemCode {
     CONTAINER_NOT_INSPECTED(error(
             "docker",
             "A container on {machine} cannot be inspected",
-            "The engine returned no details for the container {container} ({error}), so its last known state is used.",
+            "The engine returned no details for the container {container} ({error}), so the container's last known"
+                    + " state is used.",
             "Check the log of the container engine.")),
     CONTAINER_STOPPED(error(
                     "docker",
@@ -131,27 +133,27 @@ public enum AgentProblem implements ProblemCode {
             "A container on {machine} was refused",
             "The container {container} is not served: the application {application} belongs to {owner}, which"
                     + " has different {settings}.",
-            "Give both containers the same labels, give this container another scrimp.name, or remove the"
-                    + " other container and then recreate this one.")),
+            "Give both containers the same labels, or give this container another scrimp.name. To replace the other"
+                    + " container, remove it and then recreate this one.")),
     IMAGE_NOT_INSPECTED(error(
             "docker",
             "A container on {machine} was refused",
-            "The container {container} is not served: its image cannot be inspected ({error}), so the"
-                    + " container's own labels cannot be distinguished from the untrusted labels of the image.",
+            "The container {container} is not served: its image cannot be inspected ({error}). Labels inherited from"
+                    + " an image are not trusted, and Scrimp LB cannot tell which labels are inherited.",
             "Allow /images in the socket proxy. If you trust all your images, you can set docker.trust-images"
                     + " to true instead.")),
     IMAGE_LABELS_IGNORED(error(
             "docker",
             "A container on {machine} was refused",
-            "The container {container} is not served: labels and variables of its image are ignored, even if"
-                    + " the container sets the same values.",
+            "The container {container} is not served: its settings are inherited from its image, and images are not"
+                    + " trusted. A label or variable counts as inherited if the image has the same value.",
             "Give the container labels of its own, or set scrimp.enable=false. If you trust all your"
                     + " images, you can set docker.trust-images to true instead.")),
     IMAGE_PROTECTION_IGNORED(error(
             "docker",
             "A container on {machine} was refused",
-            "The container {container} is not served: labels and variables of its image are ignored, but"
-                    + " some of them may be intended to restrict access.",
+            "The container {container} is not served: labels or variables inherited from its image may restrict access."
+                    + " Images are not trusted, so these restrictions would not be applied.",
             "Override the image's labels and variables with different values on the container. If you"
                     + " trust all your images, you can set docker.trust-images to true instead.")),
     SLEEP_SETTINGS_DIFFER(error(
@@ -163,7 +165,7 @@ public enum AgentProblem implements ProblemCode {
             Subject.APPLICATION,
             "{name} cannot be put to sleep",
             "It keeps running on {machine}: {error}.",
-            "Check that Scrimp is allowed to stop its unit or container.")),
+            "Check that Scrimp is allowed to stop the application's unit or container.")),
     WAKE_FAILED(error(
             Subject.APPLICATION,
             "{name} did not wake up",

@@ -219,7 +219,8 @@ final class AddOptions {
                 .filter(socket -> Files.exists(Path.of(socket)))
                 .findFirst()
                 .orElseThrow(() -> new CommandFailure("php-fpm has no socket at " + PHP_SOCKETS.get(0)
-                        + "; install and start php-fpm, or leave out --php and set files.php with 'scrimp"
+                        + "; install and start php-fpm. If its socket is elsewhere, leave out --php and set"
+                        + " files.php with 'scrimp"
                         + " edit'"));
     }
 

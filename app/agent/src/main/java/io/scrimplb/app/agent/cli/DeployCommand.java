@@ -146,8 +146,8 @@ public record DeployCommand(CommandContext context) {
             Reply reply = process.requireOk(process.send("POST", resource, body.toString(), ANSWER));
             int code = new DeploySession(context, process, resource, reply.json()).follow(program);
             if (code == ExitCode.OK && body.has("to") && !body.has("canary")) {
-                context.hint("This target overrides the one in the application's definition, even after a"
-                        + " restart, until you edit the definition.");
+                context.hint(
+                        "This target overrides the one in the application's definition until you edit that definition. A restart does not undo the deploy.");
             }
             return code;
         } catch (IOException e) {

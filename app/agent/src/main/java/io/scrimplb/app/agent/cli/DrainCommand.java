@@ -47,7 +47,7 @@ public record DrainCommand(CommandContext context) {
     public CommandSpec spec() {
         CommandSpec spec = CommandSpecs.create(
                 "drain",
-                "Takes applications out of service, so that no request is lost when they stop.\nThe load"
+                "Takes applications out of service, so that they can stop without losing requests.\nThe load"
                         + " balancers send no new requests to the applications of this machine. On a load balancer,"
                         + " use --backend to drain another machine. To restart an application, use 'scrimp deploy'.",
                 "",
@@ -65,8 +65,8 @@ public record DrainCommand(CommandContext context) {
         Supplier<Optional<String>> backend = CommandSpecs.option(
                 spec,
                 "NAME",
-                "Backend to drain, as shown by scrimp status. Requires a load balancer on this machine."
-                        + " The backend stays drained until --undo, even if it restarts",
+                "Backend to drain, as shown by 'scrimp status'. Requires a load balancer on this machine."
+                        + " The backend stays drained, even across restarts, until you use --undo",
                 "--backend");
         Supplier<Optional<String>> application = CommandSpecs.argument(
                 spec, "APP", false, "Application to drain. Default: all applications on the machine");

@@ -33,7 +33,7 @@ public record VersionCommands(CommandContext context) {
     public CommandSpec promote() {
         return deciding(
                 RolloutAction.PROMOTE,
-                "Version to promote. Default: the canary, or else the only waiting version",
+                "Version to promote. Default: the canary if there is one, otherwise the only waiting version",
                 CommandSpecs.create(
                         "promote",
                         "Sends all requests to the new version of an application.",
@@ -45,7 +45,7 @@ public record VersionCommands(CommandContext context) {
     public CommandSpec rollback() {
         return deciding(
                 RolloutAction.ROLL_BACK,
-                "Version to roll back. Default: the canary, or else the newest serving version",
+                "Version to roll back. Default: the canary if there is one, otherwise the newest serving version",
                 CommandSpecs.create(
                         "rollback",
                         "Sends requests back to the previous version of an application.",

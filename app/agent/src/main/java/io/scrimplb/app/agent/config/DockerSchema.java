@@ -40,8 +40,8 @@ public final class DockerSchema implements ConfigSection {
     private static final Key<List<Labels>> LABELS = Key.of(
             "labels",
             new ListType<>("scrimp, traefik, virtual-host", ScalarTypes.choice("kind of labels", Labels.class)),
-            "Label formats of other proxies to read as well: 'traefik', or 'virtual-host' for the"
-                    + " environment variables of nginx-proxy.");
+            "Additional label formats to read. 'traefik' reads Traefik's labels, and 'virtual-host' reads"
+                    + " nginx-proxy's environment variables.");
     private static final ObjectType TYPE = ObjectType.withShorthand(
             ENABLED,
             Key.of(
@@ -53,7 +53,8 @@ public final class DockerSchema implements ConfigSection {
             Key.of(
                             "trust-images",
                             ScalarTypes.BOOLEAN,
-                            "Whether labels and variables that a container inherits from its image count as its own. Any image can then claim names and domains.")
+                            "Whether to trust the labels and variables that a container inherits from its image. If"
+                                    + " true, any image can claim names and domains.")
                     .defaultsTo("false"));
 
     private final Place place;

@@ -291,7 +291,7 @@ public final class ContainerWatcher implements AutoCloseable {
                                 during.completeExceptionally(
                                         failure != null
                                                 ? failure
-                                                : new IOException("it did not return a list of containers"));
+                                                : new IOException("the engine did not return a list of containers"));
                             } else if (!during.isDone()) {
                                 compare(list);
                                 update();

@@ -202,7 +202,7 @@ public final class Deploys implements Feature, MembershipEvents {
         if (canary.filter(other -> !other.target().equals(target)).isPresent()) {
             throw DeployRefused.because(
                     name + " has a canary at " + Release.label(canary.get().endpoints(defined))
-                            + "; end it first with scrimp promote " + name + " or scrimp rollback " + name);
+                            + "; end the canary first with scrimp promote " + name + " or scrimp rollback " + name);
         }
         if (request.canary().isPresent()
                 && record.current().endpoints(defined).stream()
@@ -237,9 +237,12 @@ public final class Deploys implements Feature, MembershipEvents {
                     }
                     CompletableFuture<Optional<String>> saved = records.remove(application);
                     publish(nanoTime.getAsLong());
-                    return saved.thenApply(failure -> List.of("the target of its last deploy is no longer used"
-                            + failure.map(why -> ", but a restart will bring it back: " + why)
-                                    .orElse("")));
+                    return saved.thenApply(
+                            failure -> List.of("the application no longer uses the target set by 'scrimp deploy'"
+                                    + failure.map(why ->
+                                                    ". This change could not be saved and will be undone when Scrimp LB restarts: "
+                                                            + why)
+                                            .orElse("")));
                 })
                 .thenCompose(notes -> notes);
     }

@@ -139,7 +139,7 @@ final class RestartDeploy implements Deploy {
             progress.warnOfUnreachable(usage);
             if (requests > 0) {
                 progress.warn(DeployProgress.requests(requests) + " still in flight after "
-                        + request.drainTimeout().toSeconds() + " s, which the restart may interrupt");
+                        + request.drainTimeout().toSeconds() + " s; the restart may interrupt unfinished requests");
             }
             int streams = usage.streams(any -> true);
             if (streams > 0) {
@@ -155,7 +155,8 @@ final class RestartDeploy implements Deploy {
             progress.end(
                     State.FAILED,
                     "the command took more than " + request.timeout().toSeconds() + " s, so the requests to " + name
-                            + " were released before it finished; do slow work before the deploy, or raise --timeout");
+                            + " were released before the command finished; do slow work before the deploy, or"
+                            + " raise --timeout");
         }
     }
 

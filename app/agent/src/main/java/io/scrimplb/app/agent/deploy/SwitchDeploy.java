@@ -172,7 +172,8 @@ final class SwitchDeploy implements Deploy {
                     usage.isComplete()
                             ? Release.label(fresh) + " is healthy locally, but not as seen from "
                                     + String.join(", ", failing)
-                                    + "; open its port in the firewall, or check 'scrimp status' there"
+                                    + "; open the target's port in the firewall, or run 'scrimp status' on"
+                                    + " the load balancer"
                             : DeployProgress.silence(usage));
         } else {
             progress.waitsFor("the load balancers are checking it");
@@ -271,7 +272,8 @@ final class SwitchDeploy implements Deploy {
                 State.DONE,
                 request.canary().isPresent()
                         ? target + " gets " + request.canary().getAsInt() + " % of the clients of " + name
-                                + "; keep both running until scrimp promote " + name + " or scrimp rollback " + name
+                                + "; keep both versions running until you run scrimp promote " + name
+                                + " or scrimp rollback " + name
                         : name + " is at " + target
                                 + (leaving.isEmpty()
                                         ? ", as before; there is nothing to stop"

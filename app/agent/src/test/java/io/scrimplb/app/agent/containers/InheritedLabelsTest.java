@@ -69,7 +69,7 @@ final class InheritedLabelsTest {
         assertThat(read.problems())
                 .singleElement()
                 .asString()
-                .contains("container web", "of its image", "trust-images");
+                .contains("container web", "from its image", "trust-images");
         assertThat(read(ofImage, "scrimp.enable=false").isEmpty()).isTrue();
     }
 
@@ -120,10 +120,7 @@ final class InheritedLabelsTest {
         ContainerLabels read = read(ofImage, own);
 
         assertThat(read.applications()).isEmpty();
-        assertThat(read.problems())
-                .singleElement()
-                .asString()
-                .contains("may be intended to restrict access", "trust-images");
+        assertThat(read.problems()).singleElement().asString().contains("may restrict access", "trust-images");
         assertThat(read.closed())
                 .extracting(ApplicationDefinition::application)
                 .flatMap(Application::domains)

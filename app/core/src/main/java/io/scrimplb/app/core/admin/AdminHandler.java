@@ -91,7 +91,8 @@ final class AdminHandler {
         }
         if (hostGuard != null && !hostGuard.admits(request.headers().getAll(HttpHeaderNames.HOST))) {
             throw new RequestRefusedException(
-                    403, "this host name is not allowed for the admin address; use its configured name or IP address");
+                    403,
+                    "this host name is not allowed for the admin address; connect with the name set in admin-address, or with the IP address");
         }
         URI target = target(request);
         // Use the raw path, because decoding could turn escapes such as %0A into line breaks.
@@ -168,7 +169,8 @@ final class AdminHandler {
         Caller caller = authentication.identify(request.headers().getAll(HttpHeaderNames.AUTHORIZATION), client);
         if (forwarded && (caller.isAnyLocalUser() || caller.isAtSocket())) {
             throw new RequestRefusedException(
-                    403, "requests forwarded by a proxy require a token; set admin-token and send it");
+                    403,
+                    "requests forwarded by a proxy require a token; set admin-token and send that token with the request");
         }
         return caller;
     }

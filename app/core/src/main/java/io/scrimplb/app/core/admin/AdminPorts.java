@@ -93,7 +93,7 @@ public final class AdminPorts {
             } catch (IOException e) {
                 log.warn(
                         "cannot mark port {} as an admin address ({}), so other processes on this machine"
-                                + " may forward raw TCP to it; set admin-token",
+                                + " may forward TCP connections to that port; set admin-token",
                         port,
                         e.getMessage());
             }

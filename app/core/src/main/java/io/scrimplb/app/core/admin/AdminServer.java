@@ -116,7 +116,7 @@ public final class AdminServer implements AutoCloseable {
                     StartException.Kind.PORT,
                     bound.cause() instanceof BindException
                             ? "admin-address " + shown + " cannot be bound: " + reason
-                                    + "; choose another one, or \"off\""
+                                    + "; choose another address, or set admin-address to \"off\""
                             : "admin-address " + shown + " cannot be opened: " + reason);
         }
         InetSocketAddress local = (InetSocketAddress) bound.channel().localAddress();

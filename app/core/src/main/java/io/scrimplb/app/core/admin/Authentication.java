@@ -73,8 +73,8 @@ final class Authentication {
             return withoutToken;
         }
         if (shown.isEmpty()) {
-            throw unauthorized("a token is missing (Authorization: Bearer …); use the admin-token, or one that 'scrimp"
-                    + " token create' printed");
+            throw unauthorized(
+                    "a token is missing (Authorization: Bearer …); use the admin-token, or a token from 'scrimp token create'");
         }
         if (guessable && wrong.tooMany(client)) {
             throw tooMany();

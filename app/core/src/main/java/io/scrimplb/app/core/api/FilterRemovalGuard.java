@@ -41,7 +41,7 @@ final class FilterRemovalGuard {
                 throw new StoreException(
                         StoreException.Kind.INVALID,
                         "this would remove the document's existing " + key
-                                + "; include it in the request, or set it to null");
+                                + "; include that key in the request to keep it, or set the key to null to remove it");
             }
         }
         if (sent.has(FILTERS) && sent.get(FILTERS).isEmpty()) {
@@ -66,7 +66,8 @@ final class FilterRemovalGuard {
             throw new StoreException(
                     StoreException.Kind.INVALID,
                     "this would remove existing filters from the document (" + String.join(", ", dropped)
-                            + "); include them in the request, or add ?" + PARAMETER + "=" + String.join(",", dropped));
+                            + "); to keep them, include them in the request. To remove them, add ?" + PARAMETER + "="
+                            + String.join(",", dropped));
         }
     }
 

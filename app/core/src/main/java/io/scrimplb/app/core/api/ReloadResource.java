@@ -40,7 +40,7 @@ public final class ReloadResource {
                     role == Role.BACKEND
                             ? "restart the backend to apply them"
                             : "to restart a load balancer without losing requests, run 'scrimp lb --replace'"
-                                    + " with its usual flags, or 'systemctl reload scrimplb' if it is a service");
+                                    + " with the usual flags. For the systemd service, run 'systemctl reload scrimplb'");
         }
         if (result.applied() && !result.errors().isEmpty()) {
             lines.add("these parts are not in effect:");

@@ -182,7 +182,7 @@ public final class CertificateFileWatcher implements AutoCloseable {
                     file.name(),
                     problem,
                     inUse == null
-                            ? "it is ignored, and clients get a self-signed certificate if no other is available"
+                            ? "this certificate is ignored, so clients get another certificate or a self-signed one"
                             : "the previous certificate stays in use");
         }
 

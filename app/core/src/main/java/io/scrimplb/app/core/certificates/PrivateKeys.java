@@ -58,8 +58,9 @@ public final class PrivateKeys {
 
     private static PrivateKey key(Pem.Block block, List<Pem.Block> blocks) throws PemException {
         if (block.encrypted()) {
-            throw new PemException("is encrypted, and this program cannot ask for the pass phrase; decrypt it with:"
-                    + " openssl pkey -in ENCRYPTED -out PLAIN, and make the result readable only by this" + " service");
+            throw new PemException(
+                    "is encrypted, and this program cannot ask for the pass phrase; decrypt the key with 'openssl pkey -in ENCRYPTED -out PLAIN', and make the result readable only by this"
+                            + " service");
         }
         return switch (block.label()) {
             case "PRIVATE KEY" -> pkcs8(block.der());
@@ -119,8 +120,8 @@ public final class PrivateKeys {
                 throw new IllegalStateException("this JDK does not support " + algorithm + " keys", e);
             }
         }
-        throw new PemException("contains an unusable private key: it is damaged, or is neither RSA nor EC with P-256,"
-                + " P-384 or P-521");
+        throw new PemException(
+                "contains an unusable private key: the key is damaged or of an unsupported type; use RSA or EC (P-256, P-384 or P-521)");
     }
 
     private static boolean hasTlsCurve(ECPrivateKey key) throws GeneralSecurityException {

@@ -184,8 +184,7 @@ public final class AdminClient {
         boolean withheld = reply.status() == HttpURLConnection.HTTP_UNAUTHORIZED && kind == Kind.GUESSED;
         return address
                 + (withheld
-                        ? " denied access. Run this command with sudo and the same -c FILE as the process,"
-                                + " or use --admin-address to send the admin-token"
+                        ? " denied access. Run this command with sudo and the same -c FILE as the running process. To send the admin-token instead, specify --admin-address"
                         : " refused the request: " + reply.text());
     }
 

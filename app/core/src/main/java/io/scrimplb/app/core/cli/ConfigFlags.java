@@ -110,7 +110,7 @@ public final class ConfigFlags {
                 .fallbackValue("scrimp")
                 .description(
                         "Serves labelled Docker or Podman containers. Access to the engine's socket is equivalent to"
-                                + " root. LABELS adds other label formats: traefik, virtual-host or both")
+                                + " root. LABELS adds other label formats: 'traefik', 'virtual-host' or both")
                 .build();
         command.addOption(docker);
         return this;

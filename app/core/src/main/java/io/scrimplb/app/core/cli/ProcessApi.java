@@ -116,7 +116,7 @@ public final class ProcessApi {
         List<String> names = new ArrayList<>();
         applications.forEach(one -> names.add(one.path("name").asText()));
         return new CommandFailure("there is no application " + QuotedText.quote(name) + Suggestion.hint(name, names)
-                + "; 'scrimp status' lists them");
+                + "; 'scrimp status' lists the applications");
     }
 
     /** URL-encodes text for use as a path segment or query parameter value. */
@@ -139,7 +139,7 @@ public final class ProcessApi {
             return JsonBinding.STANDARD.fromTree(response, type);
         } catch (JsonBindingException e) {
             throw new CommandFailure("cannot read the response of the running process (" + e.getMessage()
-                    + "); check that it has the same version as this command");
+                    + "); check that the process has the same version as this command");
         }
     }
 

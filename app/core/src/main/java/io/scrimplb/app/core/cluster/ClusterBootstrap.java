@@ -279,7 +279,7 @@ public final class ClusterBootstrap {
                     refusal = refusal.isEmpty() ? String.valueOf(e.getMessage()) : refusal;
                 } catch (TrustException e) {
                     foreign = "the invitation is for a different cluster than the one at " + seed.hostPort()
-                            + "; run 'scrimp invite' there for a new one";
+                            + "; run 'scrimp invite' on that load balancer to get a new invitation";
                 } catch (IOException e) {
                     silent.add(seed.hostPort() + " (" + IoErrorText.text(e) + ")");
                 }
@@ -289,8 +289,8 @@ public final class ClusterBootstrap {
             }
             if (round == 1) {
                 log.warn(
-                        "no load balancer from the invitation responds at {}; open that port there, or add"
-                                + " --join with an address that this machine can reach; still trying",
+                        "no load balancer from the invitation responds at {}; still trying. Open that port on the"
+                                + " load balancer, or add --join with an address that this machine can reach",
                         String.join(", ", silent));
             }
             pause(RETRY.after(round));

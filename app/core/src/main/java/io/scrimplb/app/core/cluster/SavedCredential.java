@@ -151,7 +151,7 @@ record SavedCredential(
             String why = e instanceof FileSystemException io ? "cannot be read: " + IoErrorText.text(io) : "is damaged";
             throw new StartException(
                     StartException.Kind.CONFIGURATION,
-                    file + " " + why + "; restore it, or delete it and invite the machines again");
+                    file + " " + why + "; restore the file, or delete it and invite the machines again");
         }
     }
 

@@ -68,7 +68,7 @@ public record AnnouncementRequest(Application application, Optional<InetAddress>
             problems.add(
                     ValueOrigin.DEFAULT,
                     "",
-                    "the body is empty; send an application, at least {\"application-port\": 8080}");
+                    "the body is empty; send an application definition, such as {\"application-port\": 8080}");
             throw new ConfigException(problems.list());
         }
         Optional<Values> read = new DocumentParser(BODY, problems)
@@ -97,7 +97,8 @@ public record AnnouncementRequest(Application application, Optional<InetAddress>
             problems.add(
                     written.keyOrigin(),
                     key,
-                    "differs from " + QuotedText.quote(name) + " in the path; remove it here, or correct the path");
+                    "differs from " + QuotedText.quote(name)
+                            + " in the path; remove this field from the body, or correct the path");
         }
         Map<String, ConfigNode.Entry> entries = new LinkedHashMap<>(mapping.entries());
         entries.put(key, new ConfigNode.Entry(own.origin(), own));

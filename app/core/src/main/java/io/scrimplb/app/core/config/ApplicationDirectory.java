@@ -169,7 +169,8 @@ public final class ApplicationDirectory {
                 if (!application.isAnotherEndpointOf(other.application)) {
                     return Optional.of(QuotedText.quote(application.name())
                             + " is already the name of the application at " + other.origin
-                            + "; rename one, or give both the same routes and different addresses");
+                            + "; rename one of the two. To balance requests between them, give both the same routes"
+                            + " and different addresses");
                 }
             }
             same.add(this);
@@ -297,7 +298,8 @@ public final class ApplicationDirectory {
                 problems.add(
                         new ValueOrigin.InFile(file.getValue().toString(), 0, 0),
                         "",
-                        "is ignored, because the files before it reach the limit of " + MAX_BYTES / 1024 + " KiB");
+                        "is ignored, because the files read so far have reached the limit of " + MAX_BYTES / 1024
+                                + " KiB");
             }
         }
     }

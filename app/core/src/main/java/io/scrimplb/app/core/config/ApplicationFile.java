@@ -138,8 +138,8 @@ public final class ApplicationFile {
                             .count()
                     > 1) {
                 throw new IllegalArgumentException(
-                        path() + " has several entries for this application, which differ in " + key
-                                + "; change them with: scrimp edit " + flag.name());
+                        path() + " has several entries for this application, with different values for " + key
+                                + "; change the entries with: scrimp edit " + flag.name());
             }
         }
         for (JsonPointer entry : entries) {

@@ -252,8 +252,8 @@ public record ApplicationFlag(
             }
             if (Set.copyOf(routes.values()).size() > 1 || (routes.containsKey("") && routes.size() > 1)) {
                 throw new BadValueException(
-                        "an application must have the same paths on all its domains; write each path after"
-                                + " each domain, or define two applications");
+                        "an application must have the same paths on all its domains; list every combination of"
+                                + " domain and path, or define two applications");
             }
             List<String> paths =
                     routes.values().stream().limit(1).flatMap(Set::stream).toList();

@@ -105,7 +105,9 @@ public final class ApplicationLabels {
         String own = below.get("");
         if (own != null) {
             if (below.size() > 1) {
-                problem(path, "is set both as a whole and through labels for its individual keys; use only one form");
+                problem(
+                        path,
+                        "is set both as a whole (in one label) and key by key (in separate labels); use only one form");
             }
             return value(type, own, path);
         }

@@ -43,8 +43,8 @@ final class ApplicationSchema {
     static final Key<Integer> APPLICATION_PORT = Key.of(
                     "application-port",
                     NetworkTypes.PORT,
-                    "Port on which the application listens on the backend's machine. Required unless 'files' or"
-                            + " 'address' is set, or a filter responds to all requests.")
+                    "Port on which the application listens on the backend's machine. Can be omitted only if 'files'"
+                            + " or 'address' is set, or if a filter responds to all requests.")
             .alias("port");
     static final ScalarType<ApplicationProtocol> PROTOCOL_NAME =
             ScalarTypes.choice("protocol", ApplicationProtocol.class);
@@ -62,7 +62,7 @@ final class ApplicationSchema {
     static final Key<List<String>> PATHS = Key.of(
                     "paths",
                     new ListType<>("paths", ScalarTypes.PATH_PREFIX),
-                    "Path prefixes of the application. /admin covers everything below it; patterns are not"
+                    "Path prefixes of the application. For example, /admin also matches /admin/users; patterns are not"
                             + " supported.")
             .defaultsTo("/");
     static final Key<String> VERSION = Key.of(
@@ -85,7 +85,7 @@ final class ApplicationSchema {
     static final Key<String> SERVER_NAME = Key.of(
             "server-name",
             NetworkTypes.EXACT_DOMAIN,
-            "Server name that the load balancer sends (SNI) and that the certificate must match. Default:"
+            "Server name that the load balancer sends (SNI). The application's certificate must match this name. Default:"
                     + " the first domain that is not a wildcard, otherwise the address.");
     static final Key<Boolean> INSECURE = Key.of(
                     "insecure",
@@ -96,7 +96,7 @@ final class ApplicationSchema {
     static final Key<Values> BACKEND_TLS = Key.of(
             "backend-tls",
             ObjectType.optional(CA, SERVER_NAME, INSECURE),
-            "How the load balancer checks the application's certificate. Only for protocol https.");
+            "How the load balancer checks the application's certificate. Applies only if 'protocol' is 'https'.");
     static final Key<ProxyProtocol> PROXY_PROTOCOL = Key.of(
             "proxy-protocol",
             ScalarTypes.choice("version", ProxyProtocol.class),

@@ -45,7 +45,7 @@ public final class AuthSchema {
         if (!text.matches("\\$2[aby]\\$[0-9]{2}\\$[./A-Za-z0-9]{53}")) {
             throw new BadValueException(
                     text.startsWith("$$")
-                            ? "has doubled dollar signs; write the hash with single ones, as in $2b$10$…"
+                            ? "has doubled dollar signs; replace each $$ with $, as in $2b$10$…"
                             : text.matches("[^:]+:\\$2.*")
                                     ? "is a complete htpasswd line; keep only the part after the colon"
                                     : "is not a bcrypt hash such as $2b$10$…; create one with 'scrimp"

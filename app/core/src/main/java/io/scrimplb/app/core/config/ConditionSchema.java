@@ -53,8 +53,10 @@ final class ConditionSchema {
     private static final Key<List<String>> PATHS =
             list("paths", ScalarTypes.PATH_PREFIX, "Path prefixes. /admin covers everything below it.");
     private static final Key<List<String>> EXACT_PATHS = list("exact-paths", ScalarTypes.PATH_PREFIX, "Whole paths.");
-    private static final Key<List<String>> SUFFIXES =
-            list("suffixes", SUFFIX, "Suffixes of any path segment. For example, .php matches /a.php and /a.php/x.");
+    private static final Key<List<String>> SUFFIXES = list(
+            "suffixes",
+            SUFFIX,
+            "Matches if any segment of the path ends in one of these suffixes. For example, .php matches /a.php and /a.php/x.");
     private static final Key<List<String>> METHODS = list("methods", METHOD, "Request methods. GET also matches HEAD.");
     private static final Key<List<List<AddressRange>>> CLIENTS =
             list("clients", ProxyNetworks.TYPE, "Networks and addresses of clients.");
@@ -66,7 +68,8 @@ final class ConditionSchema {
     private static final Key<Map<String, List<String>>> HEADERS = Key.of(
                     "headers",
                     new MapType<>("names and values", HEADER_NAME, new ListType<>("values", HEADER_VALUE)),
-                    "Headers, each with one value or a list. A value that ends in * matches as a prefix.")
+                    "Headers to match, each with one value or a list of values. A value that ends in *"
+                            + " matches as a prefix.")
             .masked();
 
     private static final List<Key<?>> PARTS = List.of(DOMAINS, PATHS, EXACT_PATHS, SUFFIXES, METHODS, CLIENTS, HEADERS);
@@ -76,12 +79,13 @@ final class ConditionSchema {
                     "when",
                     CONDITION,
                     "Applies this entry's filters only to requests that match every key of this condition."
-                            + " A key matches if any of its values does.")
+                            + " A key matches if the request matches any of the key's values.")
             .protective();
     static final Key<List<Values>> UNLESS = Key.of(
             "unless",
             new ListType<>("conditions", CONDITION, true),
-            "Skips this entry's filters for requests that match this condition, or any condition in a list.");
+            "Skips this entry's filters for requests that match this condition. If you give a list of conditions,"
+                    + " one match is enough.");
 
     private ConditionSchema() {}
 

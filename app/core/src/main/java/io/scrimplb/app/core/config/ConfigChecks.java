@@ -163,9 +163,7 @@ public final class ConfigChecks {
         application.find(ApplicationSchema.BACKEND_TLS).ifPresent(options -> {
             if (options.has(ApplicationSchema.CA) && options.is(ApplicationSchema.INSECURE, Boolean::booleanValue)) {
                 problems.add(
-                        options,
-                        ApplicationSchema.INSECURE,
-                        "cannot be true together with 'ca'; remove one of the two");
+                        options, ApplicationSchema.INSECURE, "cannot be true if 'ca' is set; remove one of the two");
             }
         });
     }
@@ -235,7 +233,8 @@ public final class ConfigChecks {
             problems.add(
                     values,
                     key,
-                    "has more than " + MAX_FILTERS + " entries; one entry can have many networks and headers");
+                    "has more than " + MAX_FILTERS
+                            + " entries; combine some entries (one entry can list many networks and headers)");
             return;
         }
         for (Values entry : values.need(key)) {
@@ -312,8 +311,8 @@ public final class ConfigChecks {
             problems.add(
                     root,
                     ScrimpSchema.ADMIN_TOKEN,
-                    "is a client token, which every member with the cluster secret already accepts; remove"
-                            + " it, or set a separate token for full access ('scrimp secret' prints one)");
+                    "is a client token from 'scrimp token create', and such tokens work without being configured;"
+                            + " remove this key, or set it to the output of 'scrimp secret' for full access");
         }
         Optional<HostPort> address = root.find(ScrimpSchema.ADMIN_ADDRESS).flatMap(given -> given);
         if (address.isPresent()
@@ -344,8 +343,7 @@ public final class ConfigChecks {
                         key,
                         address.getHostAddress()
                                 + " is a public address, and without a cluster secret anybody could join: set"
-                                + " cluster-secret ('scrimp secret' prints one), or use a private address, such as"
-                                + " that of a VPN"));
+                                + " cluster-secret ('scrimp secret' prints one), or use a private or VPN address"));
     }
 
     private void checkSections(Place place, Values root, ConfigSchema schema) {

@@ -99,8 +99,8 @@ public final class ConfigWarnings {
         for (FilterSpec filter : filters) {
             if (filter.unconditional() instanceof AuthSpec auth && !auth.login().isEmpty()) {
                 lines.add("auth refers to the login " + auth.login()
-                        + ", which cannot be verified from this file: make sure that every load balancer"
-                        + " defines it in load-balancer-config.logins, or clients get 503");
+                        + ", which cannot be verified from this file. Clients get 503 unless every load balancer"
+                        + " defines that login in load-balancer-config.logins");
             }
         }
         return lines;
@@ -164,7 +164,7 @@ public final class ConfigWarnings {
                 .find(BalanceSchema.BALANCE, Mapping.class)
                 .map(BalanceSchema::unused)
                 .ifPresent(unused -> unused.forEach(key -> warnings.add(values.path(BalanceSchema.BALANCE) + "."
-                        + key.name() + " has no effect, because the policy does not use it")));
+                        + key.name() + " has no effect, because the selected policy does not use this key")));
     }
 
     private void unused(Values values, Key<?> key, String consequence) {
@@ -183,7 +183,7 @@ public final class ConfigWarnings {
             int shortest = network.network() instanceof Inet4Address ? SHORTEST_IPV4_PREFIX : SHORTEST_IPV6_PREFIX;
             if (network.prefixLength() < shortest) {
                 warnings.add(key + ": " + network
-                        + " includes public addresses, whose clients can then pretend to have any address; list only"
+                        + " includes public addresses, so anyone in that network can forge a client address; list only"
                         + " the networks of your own proxies");
             }
         }

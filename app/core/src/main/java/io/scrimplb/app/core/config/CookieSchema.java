@@ -19,15 +19,14 @@ final class CookieSchema {
     private static final Key<String> NAME = Key.of(
             "name",
             text("name", "[^/]+", "server"),
-            "Name of the cookie. Default: scrimp- followed by the application name.");
+            "Name of the cookie. Default: 'scrimp-' followed by the application name.");
     private static final Key<String> PATH = Key.of(
                     "path", text("path", "/.*", "/shop"), "Path prefix for which browsers send the cookie.")
             .defaultsTo("/");
     private static final Key<String> DOMAIN = Key.of(
             "domain",
             text("domain", "[A-Za-z0-9.-]+", "example.com"),
-            "Domain, including its subdomains, to which browsers send the cookie. Default: only the"
-                    + " requested host.");
+            "Browsers send the cookie to this domain and its subdomains. Default: only the" + " requested host.");
     private static final Key<CookieSpec.SameSite> SAME_SITE = Key.of(
                     "same-site",
                     ScalarTypes.choice("value", CookieSpec.SameSite.class),
@@ -82,8 +81,8 @@ final class CookieSchema {
                         .filter(name -> name.matches("(?i)__(Host|Secure)-.*"))
                         .isPresent();
         return needsSecure && !cookie.find(SECURE).orElse(true)
-                ? Optional.of("'secure' cannot be false if 'same-site' is 'none' or the name begins with"
-                        + " __Host- or __Secure-, because browsers discard such a cookie; remove 'secure'")
+                ? Optional.of(
+                        "'secure' cannot be false here, because browsers discard such a cookie; remove 'secure'. A cookie must be secure if 'same-site' is 'none', or if the name begins with __Host- or __Secure-")
                 : Optional.empty();
     }
 

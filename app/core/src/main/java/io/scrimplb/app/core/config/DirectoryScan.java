@@ -158,14 +158,14 @@ final class DirectoryScan {
     private Problem missing(Listing listing) {
         return problem(
                 listing.identity().isEmpty()
-                        ? "is missing; its applications are kept until it reappears or Scrimp LB restarts"
+                        ? "is missing; its applications are kept until the directory reappears or Scrimp LB restarts"
                         : "was replaced by an empty directory, possibly by an unmount; the applications are"
                                 + " kept until the directory contains a file or Scrimp LB restarts");
     }
 
     private List<Problem> withHint(List<Problem> problems) {
         List<Problem> all = new ArrayList<>(problems);
-        all.add(problem("its applications are kept until it can be read again"));
+        all.add(problem("its applications are kept until the directory can be read again"));
         return all;
     }
 

@@ -72,16 +72,16 @@ public final class DnsProviderSchema {
     private static final Key<String> KEY_SECRET =
             Key.of("key-secret", BASE64, "For rfc2136: secret of the TSIG key.").masked();
     private static final Key<String> TOKEN = Key.of(
-                    "token", BEARER, "For cloudflare, digitalocean and hetzner: the API token.")
+                    "token", BEARER, "For 'cloudflare', 'digitalocean' and 'hetzner': the API token.")
             .masked();
     private static final Key<URI> URL = Key.of(
             "url",
             ScalarTypes.URL,
-            "For cloudflare, digitalocean and hetzner: URL of the API. Default: the provider's public API.");
+            "For 'cloudflare', 'digitalocean' and 'hetzner': URL of the API. Default: the provider's public API.");
     public static final Key<Path> COMMAND = Key.of(
             "command",
             ScalarTypes.FILE,
-            "For 'command': the program to run. Its arguments are the record name, A or AAAA, the TTL in"
+            "For 'command': the program to run. Its arguments are the record name, the record type (A or AAAA), the TTL in"
                     + " seconds, and the addresses.");
 
     private DnsProviderSchema() {}

@@ -77,7 +77,7 @@ final class DocumentSchema {
     static final Key<Instant> UNTIL = Key.of(
             "until",
             TIME,
-            "Time at which maintenance ends automatically. Default: it lasts until this object is removed.");
+            "Time at which maintenance ends automatically. Default: maintenance lasts until you turn it off.");
     static final Key<List<AddressRange>> ALLOW = Key.of(
             "allow",
             new ListType<>("networks", NetworkTypes.NETWORK),
@@ -90,8 +90,8 @@ final class DocumentSchema {
     static final Key<ApplicationOwner> OWNER = Key.of(
             "owner",
             new ScalarType<>("domain, :port or domain:port", ApplicationOwner::parse),
-            "Assigns this application name and its settings to the tenant that serves the given domain or"
-                    + " port, such as blog.example.com. Default: the name belongs to the operator's machines.");
+            "Assigns this application name and its settings to a tenant. Identify the tenant by a domain or port"
+                    + " that it serves, such as blog.example.com. Default: the name belongs to the operator's machines.");
 
     private static final ObjectType APPLICATION = application();
     private static final ObjectType STATIC_BACKEND =

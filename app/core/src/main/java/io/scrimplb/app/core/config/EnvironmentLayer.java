@@ -128,7 +128,7 @@ final class EnvironmentLayer {
     private void reportUnknown(String name) {
         String hint = Suggestion.closest(name, targets.keySet())
                 .map(found -> " (did you mean " + found + "?)")
-                .orElse("; there is no such key, so remove it");
+                .orElse("; there is no such key, so remove the variable");
         problems.add(new ValueOrigin.Environment(name), "", "unknown variable" + hint);
     }
 

@@ -93,15 +93,15 @@ final class FilePermissionChecks {
 
     private void checkReadable(Path file, String why) {
         if (everybodyMay(PosixFilePermission.OTHERS_READ, file) && !isMountedSecret(file)) {
-            warnings.add(QuotedText.printable(
-                    file + ": every user of this machine can read this file, and " + why + "; run chmod o-r on it"));
+            warnings.add(QuotedText.printable(file + ": every user of this machine can read this file, and " + why
+                    + "; run chmod o-r on the file"));
         }
     }
 
     private void checkWritable(Path file, String what) {
         if (everybodyMay(PosixFilePermission.OTHERS_WRITE, file)) {
-            warnings.add(QuotedText.printable(file + ": every user of this machine can change this file, and it is "
-                    + what + "; run chmod o-w on it"));
+            warnings.add(QuotedText.printable(file + ": every user of this machine can change this file, which is "
+                    + what + "; run chmod o-w on the file"));
         }
     }
 

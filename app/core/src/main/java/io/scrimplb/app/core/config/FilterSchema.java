@@ -123,16 +123,17 @@ public final class FilterSchema {
             "log-requests",
             LOGGED,
             "Which requests are written to the access log, if the log is enabled. The value 'errors' logs"
-                    + " only failed requests. A percentage logs failed requests plus that share of the rest.");
+                    + " only failed requests. A percentage logs failed requests plus that percentage of all"
+                    + " other requests.");
     static final Key<Boolean> TRACE = Key.of(
             "traceparent",
             ScalarTypes.BOOLEAN,
-            "Whether requests without a traceparent header get a new one (W3C Trace Context).");
+            "Whether to add a 'traceparent' header (W3C Trace Context) to requests that have none.");
 
     static final Key<List<List<AddressRange>>> ALLOW = Key.of(
                     "allow",
                     new ListType<>("networks", ProxyNetworks.TYPE),
-                    "Networks and addresses of the clients that may use the application, or the preset"
+                    "Clients that may use the application, given as addresses, networks or the preset"
                             + " 'private'. Other clients get 403. With protocol 'tcp' or 'tls' their connections"
                             + " are closed, and with 'udp' their datagrams are dropped.")
             .protective();
@@ -194,10 +195,12 @@ public final class FilterSchema {
                             false,
                             Stream.concat(Stream.of(ConditionSchema.WHEN, ConditionSchema.UNLESS), KINDS.stream())
                                     .toList())
-                    .checkedBy(entry -> ConditionSchema.isUnconditional(entry)
-                                    || KINDS.stream().anyMatch(entry::has)
-                            ? Optional.empty()
-                            : Optional.of("has a condition but no filter; write both in the same entry")));
+                    .checkedBy(
+                            entry -> ConditionSchema.isUnconditional(entry)
+                                            || KINDS.stream().anyMatch(entry::has)
+                                    ? Optional.empty()
+                                    : Optional.of(
+                                            "has a condition but no filter; put the condition and its filter in the same entry")));
 
     static final Key<List<String>> REMOVE_FILTERS = Key.of(
             "remove-filters",

@@ -61,25 +61,27 @@ final class LoadBalancerSchema {
     static final Key<String> TRANSPORT = Key.of(
                     "transport",
                     ScalarTypes.choice("transport", transports()),
-                    "How the load balancer does network I/O. 'auto' uses epoll if the system has it,"
-                            + " otherwise nio. 'io_uring' is accepted for old configuration files and means 'auto'."
+                    "How the load balancer does network I/O. 'auto' uses 'epoll' if available, otherwise 'nio'."
+                            + " 'io_uring' is accepted for old configuration files and means 'auto'."
                             + " Changing this key requires a restart.")
             .defaultsTo("auto");
     static final Key<List<List<AddressRange>>> TRUSTED_PROXIES = Key.of(
             "trusted-proxies",
             new ListType<>("networks and presets", ProxyNetworks.TYPE),
             "Networks of the proxies in front of this load balancer, or the presets 'cloudflare' and"
-                    + " 'private'. The load balancer trusts their X-Forwarded-* headers and their PROXY protocol.");
+                    + " 'private'. The load balancer trusts the X-Forwarded-* and PROXY protocol headers that"
+                    + " these proxies send.");
     static final Key<List<List<AddressRange>>> IDENTITY_PROXIES = Key.of(
             "identity-proxies",
             new ListType<>("networks and presets", ProxyNetworks.TYPE),
             "Networks of authenticating proxies in front of this load balancer. Only these proxies may send"
-                    + " headers such as Remote-User and X-Original-URL. They must strip those headers from client"
+                    + " headers such as Remote-User and X-Original-URL. Each proxy must strip such headers from client"
                     + " requests, so do not list a CDN here. These proxies also count as trusted-proxies.");
 
     private static final ScalarType<HostPort> STATIC_ADDRESS = new ScalarType<>("host:port", text -> {
         if (text.startsWith(LocalTargetSchema.UNIX + "/")) {
-            throw new BadValueException("is a Unix socket; write it as \"address\" in the load balancer's own file");
+            throw new BadValueException(
+                    "is a Unix socket; for a socket, use the key 'address' in the load balancer's configuration file");
         }
         return NetworkTypes.HOST_PORT.parse(text);
     });
@@ -87,8 +89,8 @@ final class LoadBalancerSchema {
     static final Key<List<HostPort>> ADDRESSES = Key.of(
             "addresses",
             new ListType<>("host:port", STATIC_ADDRESS),
-            "Addresses of the application. Host names are looked up again every few seconds. Required unless"
-                    + " 'files' or 'address' is set, or a filter responds to all requests.");
+            "Addresses of the application. Host names are looked up again every few seconds. Can be omitted only if"
+                    + " 'files' or 'address' is set, or if a filter responds to all requests.");
     /**
      * The list of static backends. Keys that are common to all applications are defined in {@link ApplicationSchema}.
      */
@@ -141,8 +143,8 @@ final class LoadBalancerSchema {
                                     "Memory limit for the whole process. A running JVM cannot change its"
                                             + " limits, so start it with the options that 'scrimp jvm-options lb'"
                                             + " prints. 'auto' uses a quarter of the machine's or container's"
-                                            + " memory, within the range of 128m to 1g, but never more than half of"
-                                            + " that memory.")
+                                            + " memory (at least 128m, at most 1g). If there is less than 256m,"
+                                            + " 'auto' uses half.")
                             .defaultsTo("auto")),
             "Limits on the resources that clients can use.");
 

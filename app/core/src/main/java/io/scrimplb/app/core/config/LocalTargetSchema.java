@@ -115,7 +115,8 @@ final class LocalTargetSchema {
     static final Key<List<SocketAddress>> ADDRESS = Key.of(
             "address",
             new ListType<>("addresses", SOCKET_OR_HOST),
-            "Where the application listens, instead of a port: HOST:PORT or unix:PATH. Each address in a"
+            "Address on which the application listens: HOST:PORT or unix:PATH. Use this key instead of"
+                    + " 'application-port'. Each address in a"
                     + " list is one endpoint. Host names are resolved on this machine, and DNS changes are picked up.");
 
     /**
@@ -125,7 +126,7 @@ final class LocalTargetSchema {
     static final Key<Path> SOCKET = Key.of(
             "address",
             new ScalarType<>("unix:PATH", LocalTargetSchema::socket),
-            "Unix socket of this machine on which the application listens, instead of a port.");
+            "Local Unix socket on which the application listens. Use this key instead of a port.");
 
     private LocalTargetSchema() {}
 

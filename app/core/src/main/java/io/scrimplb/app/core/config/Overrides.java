@@ -105,7 +105,8 @@ public record Overrides(
     public static String parseJoin(String text) {
         if (text.matches("(?s)scrimp-(token|secret|api)-.{20,}")) {
             throw new IllegalArgumentException(
-                    "takes an address or an invitation, not a token or a secret; 'scrimp invite' on a load balancer prints the command");
+                    "takes an address or an invitation, not a token or a secret; to get an invitation, run 'scrimp"
+                            + " invite' on a load balancer");
         }
         return Invitation.isMeant(text) ? text : checked(NetworkTypes.HOST_OPTIONAL_PORT, text);
     }

@@ -30,7 +30,9 @@ public final class ProviderSchema {
             new ListType<>("host:port", NetworkTypes.HOST_OPTIONAL_PORT),
             "Addresses of several load balancers. Use either this key or 'ip'.");
     static final Key<Path> PATH = Key.of(
-                    "path", ScalarTypes.FILE, "Shared folder, or a file in it, where the addresses are stored.")
+                    "path",
+                    ScalarTypes.FILE,
+                    "Where the addresses are stored: a shared folder, or a file in a shared folder.")
             .mandatory();
     static final Key<String> BUCKET =
             Key.of("bucket", ScalarTypes.TEXT, "Name of the bucket.").mandatory();
@@ -60,7 +62,7 @@ public final class ProviderSchema {
                     "name",
                     ScalarTypes.TEXT,
                     "DNS name of the load balancers. SRV records of _scrimp._tcp.NAME are used if there"
-                            + " are any, otherwise the addresses of the name.")
+                            + " are any, otherwise the A and AAAA records of NAME.")
             .mandatory();
 
     private static final Map<String, ObjectType> BY_PROVIDER = byProvider();

@@ -66,8 +66,8 @@ final class RespondSchema {
     private static final Key<String> PATH = Key.of(
             "path",
             ScalarTypes.PATH_PREFIX,
-            "Replacement for the matched path prefix, which comes from the 'when' condition or else from"
-                    + " the application's paths. Use / to strip the prefix.");
+            "Replacement for the matched path prefix. The prefix is taken from the 'when' condition if that has a"
+                    + " path, otherwise from the application's 'paths'. Use / to strip the prefix.");
     private static final Key<String> HOST =
             Key.of("host", NetworkTypes.HOST_HEADER, "Host header sent to the application. It may include a port.");
 
@@ -77,7 +77,7 @@ final class RespondSchema {
                     .checkedBy(values -> values.has(PATH) || values.has(HOST)
                             ? Optional.empty()
                             : Optional.of("is empty; add 'path' or 'host'")),
-            "Rewrites the path or host sent to the application, and reverses the change in its redirects"
+            "Rewrites the path or host sent to the application. The change is reversed in the application's redirects"
                     + " and cookies.");
 
     private RespondSchema() {}

@@ -74,7 +74,7 @@ final class RolloutSchema {
                                             + " the current version.")
                             .defaultsTo("50%")),
             "Promotes a new compatible version step by step, or rolls it back. Use this key instead of"
-                    + " 'canary'. Set it to an empty object, {}, to use the default settings. Off by default.");
+                    + " 'canary'. An empty object, {}, selects the default settings. Off by default.");
 
     static final Key<Values> ROLLOUT = Key.of(
             "rollout",
@@ -123,6 +123,6 @@ final class RolloutSchema {
         return valid
                 ? Optional.empty()
                 : Optional.of("must be 1 to " + RolloutSettings.Automatic.MAX_STEPS
-                        + " increasing percentages, the first between 1% and 99%, such as 5%, 25%, 100%");
+                        + " increasing percentages, such as 5%, 25%, 100%; the first must be between 1% and 99%");
     }
 }

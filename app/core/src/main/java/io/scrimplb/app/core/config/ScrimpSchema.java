@@ -38,9 +38,9 @@ public final class ScrimpSchema {
     static final Key<InetAddress> BIND_ADDRESS = Key.of(
             "bind-address",
             NetworkTypes.ADDRESS,
-            "Address on which the cluster port listens. Default: all addresses. In an open cluster, both"
-                    + " the default and 0.0.0.0 mean the first private address (or loopback if there is none), and"
-                    + " public addresses are refused.");
+            "Address on which the cluster port listens. Default: all addresses. A cluster without a secret cannot"
+                    + " use a public address. In such a cluster, the default and 0.0.0.0 both select the first"
+                    + " private address, or loopback if there is none.");
     static final Key<Integer> PORT = Key.of(
             "port",
             NetworkTypes.BIND_PORT,
@@ -68,7 +68,7 @@ public final class ScrimpSchema {
                     "allow-weak-secret",
                     ScalarTypes.BOOLEAN,
                     "Accepts a secret that is short or predictable. Anyone who reaches the cluster port"
-                            + " can then guess it offline.")
+                            + " can then guess the secret offline.")
             .defaultsTo("false");
     static final Key<JoinToken> JOIN_TOKEN = Key.of(
                     "join-token",
@@ -87,12 +87,13 @@ public final class ScrimpSchema {
             "advertise-address",
             NetworkTypes.ADDRESS,
             "Address at which others reach this member and its applications. Set it behind NAT and in"
-                    + " containers. Default: bind-address, or the address found by 'resolver' if the member listens on all addresses.");
+                    + " containers. Default: bind-address. If the member listens on all addresses, the default is"
+                    + " the address found by 'resolver'.");
     static final Key<Integer> ADVERTISE_PORT = Key.of(
                     "advertise-port",
                     NetworkTypes.BIND_PORT,
                     "Port at which others reach this member. Set it if NAT or a container changes the port. 0 means"
-                            + " the port that it listens on.")
+                            + " the port on which the member listens.")
             .defaultsTo("0");
     static final Key<String> PROVIDER = Key.of(
                     "provider",
@@ -134,7 +135,8 @@ public final class ScrimpSchema {
             "application-config-dir",
             ScalarTypes.FILE,
             "Directory with *.yaml, *.yml and *.json files, each with one application or a list of them."
-                    + " Changes apply without a restart. The files cannot read the environment, and symbolic links"
+                    + " Changes apply without a restart. The files cannot refer to environment variables, and"
+                    + " symbolic links"
                     + " that point outside the directory are not followed.");
     static final Key<List<Path>> ALLOWED_DIRS = withPackagedDefault(
             "/srv,/var/www,/run/php",
@@ -160,7 +162,8 @@ public final class ScrimpSchema {
     static final Key<Duration> BACKEND_DRAIN = Key.of(
                     "drain",
                     TimeoutSchema.TIMEOUT,
-                    "Time for running requests to finish when the backend stops, and for 'scrimp drain --wait'.")
+                    "How long a stopping backend waits for running requests to finish. This is also the timeout of"
+                            + " 'scrimp drain --wait'.")
             .defaultsTo("30s");
     static final Key<Values> BACKEND_TIMEOUTS = Key.of("timeouts", ObjectType.implied(BACKEND_DRAIN), "Time limits.");
     static final Key<TunnelMode> TUNNEL = Key.of(
@@ -170,8 +173,8 @@ public final class ScrimpSchema {
                     + " through these connections. If set to 'auto', a load balancer connects directly instead when"
                     + " it can reach the backend over a private network. Requires cluster-secret or join-token. The"
                     + " default is 'auto' for a backend with a join-token, and for a load balancer's own"
-                    + " applications. It is also 'auto' for a backend with a cluster-secret that joins only its own"
-                    + " machine and sets neither bind-address nor advertise-address. Otherwise the default is"
+                    + " applications. A backend with a cluster-secret also defaults to 'auto' if it joins only its"
+                    + " own machine, unless bind-address or advertise-address is set. Otherwise the default is"
                     + " 'off'.");
     static final Key<Values> BACKEND_CONFIG = Key.of(
             "backend-config",

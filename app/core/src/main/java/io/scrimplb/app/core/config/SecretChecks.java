@@ -65,7 +65,7 @@ public final class SecretChecks {
             problems.add(
                     root,
                     ScrimpSchema.PREVIOUS_CLUSTER_SECRET,
-                    "is set without cluster-secret; rename it to cluster-secret, because a previous"
+                    "is set without cluster-secret; rename this key to cluster-secret. A previous"
                             + " secret is needed only while you change secrets");
         }
         if (!isClosed(root) && role.equals(Optional.of(Role.BACKEND))) {

@@ -85,7 +85,7 @@ final class SettingsSchema {
                             "path",
                             PATH_AND_QUERY,
                             "Path to request. If it is not set, the check only opens a connection. Not"
-                                    + " available for protocols tcp and tls."),
+                                    + " available for the protocols 'tcp' and 'tls'."),
                     Key.of(
                             "host",
                             NetworkTypes.HOST_HEADER,
@@ -129,13 +129,14 @@ final class SettingsSchema {
                             ? Optional.empty()
                             : Optional.of(ScalarTypes.duration(Duration.ofMillis(100), HOUR)
                                     .parse(text))),
-            "Time without a response after which a request such as GET, PUT or DELETE is retried on"
-                    + " another endpoint. The request may then run twice. Off by default.");
+            "How long to wait for a response before retrying on another endpoint. Applies only to repeatable"
+                    + " requests such as GET, PUT and DELETE. The request may then run twice. Off by default.");
     static final Key<Boolean> ALWAYS_REUSE = Key.of(
                     "always-reuse",
                     ScalarTypes.BOOLEAN,
-                    "If false, a request that cannot be retried, such as a POST, always uses a new"
-                            + " connection to an http application. This prevents the request from failing if the"
+                    "If false, every request that cannot be retried (such as a POST) gets a new connection to the"
+                            + " application. Applies to the protocol 'http'. A new connection keeps the request from"
+                            + " failing if the"
                             + " application stops without draining. The setting is false for containers.")
             .defaultsTo("true");
     static final Key<Boolean> REUSE_CONNECTIONS = Key.of(
@@ -143,12 +144,13 @@ final class SettingsSchema {
                     ScalarTypes.BOOLEAN,
                     "If false, each HTTP/1.1 connection to the application serves one request. This is"
                             + " slower, but protects clients from an application that sends more than its"
-                            + " Content-Length, or does not read the bodies of requests. NTLM logins then fail.")
+                            + " Content-Length, or does not read the bodies of requests. NTLM logins fail if"
+                            + " this key is false.")
             .defaultsTo("true");
     static final Key<Duration> SLOW_START = Key.of(
                     "slow-start",
                     ScalarTypes.duration(Duration.ZERO, HOUR),
-                    "Time over which a new endpoint ramps up to its full share of the requests, if there"
+                    "Time over which a new endpoint ramps up to its full share of the requests. Applies only if there"
                             + " are at least two other endpoints. With 0s, a new endpoint gets its full share at"
                             + " once.")
             .defaultsTo("30s");
@@ -159,8 +161,8 @@ final class SettingsSchema {
     static final Key<Integer> QUEUE_SIZE = Key.of(
                     "queue-size",
                     ScalarTypes.integer(0, 10_000),
-                    "Maximum number of requests queued for an application while it has no endpoint, or"
-                            + " while all its endpoints are at max-in-flight. Additional requests get 503.")
+                    "Maximum number of requests queued for an application. Additional requests get 503. Requests are"
+                            + " queued while there is no endpoint, or while every endpoint has reached 'max-in-flight'.")
             .defaultsTo("100");
     static final Key<Duration> QUEUE_TIMEOUT = Key.of(
                     "queue-timeout",

@@ -197,7 +197,7 @@ public final class SharedConfigReader {
                 found.add(
                         values.origin(),
                         DocumentSchema.OWNER.name(),
-                        "is already part of the document name; remove it");
+                        "is already part of the document name; remove this key");
             }
             return;
         }
@@ -220,7 +220,7 @@ public final class SharedConfigReader {
                         written.origin(),
                         key.name(),
                         "is " + QuotedText.quote(written.text()) + ", but the document is named " + name
-                                + "; remove it"));
+                                + "; remove this key"));
         Map<String, ConfigNode.Entry> entries = new LinkedHashMap<>(mapping.entries());
         entries.put(key.name(), new ConfigNode.Entry(node.origin(), Scalar.of(node.origin(), name)));
         return new Mapping(node.origin(), entries);

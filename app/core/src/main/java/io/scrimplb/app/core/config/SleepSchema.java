@@ -47,12 +47,11 @@ final class SleepSchema {
             "Stops the container or unit after it has had no requests or connections for this long. The next"
                     + " request starts it again and waits until it is ready. Off by default. See [Sleep](../how-to/scale-to-zero.md).");
     static final Key<String> UNIT =
-            Key.of("unit", SERVICE_NAME, "The systemd service that sleep-after stops and starts.");
+            Key.of("unit", SERVICE_NAME, "The systemd service to stop and start when 'sleep-after' is set.");
     static final Key<List<String>> ALLOWED_UNITS = Key.of(
             "allowed-units",
             new ListType<>("names of services", SERVICE_NAME),
-            "The systemd services that applications in application-config-dir may use as their unit."
-                    + " Default: none.");
+            "The systemd services that applications in application-config-dir may name in 'unit'." + " Default: none.");
 
     private SleepSchema() {}
 

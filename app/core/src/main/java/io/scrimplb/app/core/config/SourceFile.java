@@ -54,7 +54,7 @@ public final class SourceFile {
                     .toString();
             return Optional.of(text.startsWith("\ufeff") ? text.substring(1) : text);
         } catch (CharacterCodingException notUtf8) {
-            problems.add(origin, path, "is not UTF-8 text; save it in that encoding");
+            problems.add(origin, path, "is not UTF-8 text; save the file as UTF-8");
         } catch (ContainedFile.RefusedException refused) {
             problems.add(origin, path, String.valueOf(refused.getMessage()));
         } catch (IOException failed) {

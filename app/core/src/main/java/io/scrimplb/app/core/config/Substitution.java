@@ -121,7 +121,7 @@ public final class Substitution {
                     path,
                     QuotedText.quote("${" + name + "}")
                             + " is not allowed, because this file must not read the environment; write the value"
-                            + " itself, or $${ for a literal ${");
+                            + " itself. For a literal '${', write '$${'");
             return "";
         }
         referenced.add(name);

@@ -38,7 +38,7 @@ final class TimeoutSchema {
                     "tenant-maximum",
                     LONG_TIMEOUT,
                     "Longest timeout that a tenant can set for its application. If the load balancer's"
-                            + " own timeout is longer, a tenant may also use that value.")
+                            + " own timeout is longer, that timeout is the limit instead.")
             .defaultsTo("10m");
 
     static final Key<Duration> OWN_FIRST_BYTE = FIRST_BYTE.inherited();

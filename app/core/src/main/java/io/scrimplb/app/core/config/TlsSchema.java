@@ -54,12 +54,13 @@ public final class TlsSchema {
             "https-redirect-port",
             REDIRECT_PORT,
             "Port that redirects clients to https if there are certificates. Default: 80, or 8080 if port 80"
-                    + " cannot be bound. Applications that ask for this port are served at the https port instead.");
+                    + " cannot be bound. Applications with this port as their 'listen-port' are served at the"
+                    + " https port instead.");
     static final Key<List<Integer>> PLAIN_PORTS = Key.of(
             "plain-ports",
             new ListType<>("ports", NetworkTypes.PORT),
-            "Listen ports that stay plain HTTP even if there are certificates. Port 80 then serves the applications"
-                    + " that ask for it, and still redirects all others.");
+            "Listen ports that stay plain HTTP even if there are certificates. If port 80 is listed, it serves the"
+                    + " applications whose 'listen-port' is 80 and still redirects all other requests.");
     static final Key<Boolean> HTTP2 = Key.of(
                     "http2",
                     ScalarTypes.BOOLEAN,
@@ -76,7 +77,7 @@ public final class TlsSchema {
             "email",
             ScalarTypes.TEXT,
             "E-mail address at which the certificate authority can reach you. Certificates are ordered"
-                    + " only when both this key and agree-to-terms are set, either here or in the document"
+                    + " only when both this key and agree-to-terms are set. You can also set both keys in the document"
                     + " defaults/acme.");
     public static final Key<Boolean> ACCOUNT_TERMS = Key.of(
                     "agree-to-terms",
@@ -141,8 +142,8 @@ public final class TlsSchema {
                     balancer,
                     PLAIN_PORTS,
                     HTTPS_PORT
-                            + " cannot be a plain port, because clients are redirected to https there; remove it, or set"
-                            + " https-redirect-port to off");
+                            + " cannot be a plain port, because clients are redirected to that port for HTTPS;"
+                            + " remove the port from the list, or set https-redirect-port to 'off'");
         }
     }
 

@@ -210,7 +210,7 @@ public final class ChallengeDns {
                     "the name server " + pending.get(0) + " does not have the TXT record " + record.name() + " after "
                             + limit.toSeconds() + " s; "
                             + (builtIn
-                                    ? "delegate that name to the load balancers that have dns.address"
+                                    ? "delegate that name to the load balancers on which dns.address is set"
                                     : "check that acme.dns names the provider of the zone " + record.zone()));
         }
         log.warn("the TXT record {} cannot be checked from here; asking the CA to validate it anyway", record.name());

@@ -85,7 +85,7 @@ final class DnsLookups {
                 .map(record -> text(((CNAMERecord) record).getTarget()))
                 .findFirst();
         if (target.isPresent() && !PLAIN_NAME.matcher(target.get()).matches()) {
-            throw new IOException("the CNAME record of " + name + " does not point to a host name; correct it");
+            throw new IOException("the CNAME record of " + name + " does not point to a host name; correct the record");
         }
         return target;
     }

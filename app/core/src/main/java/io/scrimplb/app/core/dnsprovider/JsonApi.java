@@ -106,7 +106,8 @@ public final class JsonApi {
     public JsonNode list(String path, String key) throws IOException {
         JsonNode list = send("GET", path, null).path(key);
         if (!list.isArray()) {
-            throw new IOException("the response to GET " + path + " has no list '" + key + "'; check the url");
+            throw new IOException(
+                    "the response to GET " + path + " has no list '" + key + "'; check the 'url' setting");
         }
         return list;
     }

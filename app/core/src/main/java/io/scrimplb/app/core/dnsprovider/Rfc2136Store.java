@@ -95,7 +95,7 @@ final class Rfc2136Store implements ProviderStore {
                             : Rcode.string(response.getRcode()) + "; check that the key may update the zone " + zone));
         }
         if (key.verify(response, wire, signed) != Rcode.NOERROR) {
-            throw new IOException("the response from " + config.server() + " is not signed with the key");
+            throw new IOException("the response from " + config.server() + " is not signed with the configured key");
         }
     }
 

@@ -184,8 +184,8 @@ public final class AdminAddress implements Feature {
     /** Warns if the admin address is public, because an eavesdropper could capture and reuse tokens. */
     private static void warnIfPublic(InetAddress bound) {
         if (isPublic(bound, HostAddresses.all())) {
-            log.warn("the admin address can be reached from the internet, and tokens are sent to it"
-                    + " unencrypted: use 127.0.0.1 with an SSH tunnel, or the address of a VPN");
+            log.warn(
+                    "the admin address can be reached from the internet, and tokens are sent unencrypted; use a VPN address, or 127.0.0.1 with an SSH tunnel");
         }
     }
 

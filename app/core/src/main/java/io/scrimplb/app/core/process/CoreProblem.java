@@ -71,12 +71,12 @@ public enum CoreProblem implements ProblemCode {
             "certificate",
             "The certificate {name} cannot be loaded",
             "The certificate file cannot be used: {error}.",
-            "Put a valid certificate into that file. It is reloaded automatically.")),
+            "Put a valid certificate into that file. The file is reloaded automatically.")),
     CERTIFICATE_FILE_OUTDATED(warning(
             "certificate",
             "The certificate {name} has to be renewed by hand",
             "",
-            "Put a valid certificate into that file. It is reloaded automatically.")),
+            "Put a valid certificate into that file. The file is reloaded automatically.")),
     CERTIFICATE_NOT_YET_VALID(error(
                     "certificate",
                     "The certificate {name} is not valid yet",
@@ -100,25 +100,25 @@ public enum CoreProblem implements ProblemCode {
             "credential",
             "The credential of {machine} is no longer valid",
             "This load balancer was revoked.",
-            "Stop it, or run 'scrimp invite --role lb' on another load balancer to readmit it.")),
+            "Stop the revoked load balancer. To readmit it, run 'scrimp invite --role lb' on another load balancer.")),
     JOIN_TOKEN_EXPIRING(warning(
             "credential",
             "{machine} may be unable to rejoin after a restart",
-            "Its join-token is valid only until {time}, and it cannot save a credential of its own.",
+            "Its join-token is valid only until {time}, and the machine cannot save a credential of its own.",
             "Give the machine a writable state directory, or a new token from 'scrimp token create'.")),
     JOIN_TOKEN_EXPIRED(error(
                     "credential",
                     "{host} at {address} cannot join",
                     "Its join-token expired at {time}.",
-                    "Give the machine a new token from 'scrimp token create', or run 'scrimp invite' on a"
-                            + " load balancer and run the printed command on that machine.")
+                    "Give the machine a new token from 'scrimp token create'. Alternatively, run 'scrimp invite' on"
+                            + " a load balancer, then run the printed command on the affected machine.")
             .withCondition("refused")),
     REVOKED_MACHINE_CONNECTING(warning(
                     "credential",
                     "{host} at {address} cannot join",
                     "The machine was revoked, but is still trying to connect.",
-                    "Stop Scrimp on that machine. To readmit it, run 'scrimp invite' on a load balancer and run the"
-                            + " printed command on that machine.")
+                    "Stop Scrimp on that machine. To readmit the machine, run 'scrimp invite' on a load balancer,"
+                            + " then run the printed command on the revoked machine.")
             .withCondition("refused")),
     API_TOKEN_EXPIRING(warning(
                     "credential",
@@ -147,7 +147,7 @@ public enum CoreProblem implements ProblemCode {
     NO_NETWORK_ADDRESS(warning(
             "address",
             "{machine} is waiting for a network address",
-            "No other host can reach it at {address}.",
+            "No other host can reach the machine at {address}.",
             "Check the network connection of the machine.")),
     BALANCER_LINK_BROKEN(warning(
             "link",

@@ -41,14 +41,15 @@ public final class StoreException extends Exception {
         return new StoreException(
                 Kind.CHANGED,
                 by.key() + " was " + (by.content().isPresent() ? "changed" : "deleted") + " by " + by.author() + " at "
-                        + by.time() + " (revision " + by.id() + "); read it again, then repeat your change");
+                        + by.time() + " (revision " + by.id() + "); read the document again, then repeat your change");
     }
 
     /** Creates the exception for a change that may or may not have been saved. */
     public static StoreException unknown(DocumentKey key, String why) {
         return new StoreException(
                 Kind.UNKNOWN,
-                "it is not known whether " + key + " was changed, because " + why + "; read it again to check");
+                "it is not known whether " + key + " was changed, because " + why
+                        + "; read the document again to check");
     }
 
     /** Creates the exception for a closed store. */

@@ -36,7 +36,7 @@ class AnnouncementRequestTest {
     @CsvSource(
             delimiter = '|',
             value = {
-                "'' | the body is empty; send an application, at least {\"application-port\": 8080}",
+                "'' | the body is empty; send an application definition, such as {\"application-port\": 8080}",
                 "[] | expected an object",
                 "{\"port\": 1 | not valid JSON",
                 "{} | application-port: is required",

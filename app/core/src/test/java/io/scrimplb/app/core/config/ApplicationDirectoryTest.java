@@ -84,7 +84,8 @@ class ApplicationDirectoryTest {
                 .containsExactly(1);
         assertThat(lines(reading))
                 .containsExactly("b.scrimp.json:1:10 name: \"one\" is already the name of the application at"
-                        + " a.scrimp.json:1:10; rename one, or give both the same routes and different addresses;"
+                        + " a.scrimp.json:1:10; rename one of the two. To balance requests between them, give both"
+                        + " the same routes and different addresses;"
                         + " this entry is skipped");
     }
 
@@ -139,7 +140,7 @@ class ApplicationDirectoryTest {
         assertThat(lines(read()))
                 .containsExactly(
                         "a.scrimp.json:1:49 version: \"${PATH}\" is not allowed, because this file must not read"
-                                + " the environment; write the value itself, or $${ for a literal ${");
+                                + " the environment; write the value itself. For a literal '${', write '$${'");
     }
 
     @Test
@@ -222,7 +223,7 @@ class ApplicationDirectoryTest {
         assertThat(lines(read()))
                 .containsExactlyInAnyOrder(
                         "a.scrimp.json: is larger than 128 KiB; check that it is the right file",
-                        "c.scrimp.json: is ignored, because the files before it reach the limit of 1024 KiB");
+                        "c.scrimp.json: is ignored, because the files read so far have reached the limit of 1024 KiB");
     }
 
     @Test

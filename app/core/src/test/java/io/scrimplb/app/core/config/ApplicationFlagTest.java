@@ -104,8 +104,8 @@ class ApplicationFlagTest {
                 "blog=x | must be a port from 1 to 65535, not \"x\"",
                 "a=1,a@80,b@81 | an application can have only one listen port, not 80 and 81; use --app"
                         + " twice with two names",
-                "a=1,a.test/x,b.test | an application must have the same paths on all its domains; write"
-                        + " each path after each domain, or define two applications",
+                "a=1,a.test/x,b.test | an application must have the same paths on all its domains; list every"
+                        + " combination of domain and path, or define two applications",
                 "a=1, | must be a domain such as www.example.com or *.example.com, not \"\""
             })
     void reportsInvalidFlags(String flag, String message) {

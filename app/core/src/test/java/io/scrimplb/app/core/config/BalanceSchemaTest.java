@@ -66,7 +66,8 @@ final class BalanceSchemaTest {
                         .as(Role.LOAD_BALANCER)
                         .load()
                         .warnings())
-                .contains("load-balancer-config.balance.key has no effect, because the policy does not use it");
+                .contains(
+                        "load-balancer-config.balance.key has no effect, because the selected policy does not use this key");
     }
 
     @Test

@@ -61,7 +61,7 @@ class ConfigWarningsTest {
         assertThat(warnings(Loading.of(file)))
                 .containsExactly(file
                         + ": every user of this machine can read this file, and it contains cluster-secret; run chmod"
-                        + " o-r on it");
+                        + " o-r on the file");
         Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-r-----"));
         assertThat(warnings(Loading.of(file))).isEmpty();
     }
@@ -107,15 +107,15 @@ class ConfigWarningsTest {
         assertThat(warnings(Loading.of(file)))
                 .containsExactly(
                         file
-                                + ": every user of this machine can change this file, and it is the configuration file; run"
-                                + " chmod o-w on it",
-                        chain + ": every user of this machine can change this file, and it is"
-                                + " load-balancer-config.certificates[0].chain; run chmod o-w on it",
+                                + ": every user of this machine can change this file, which is the configuration file; run"
+                                + " chmod o-w on the file",
+                        chain + ": every user of this machine can change this file, which is"
+                                + " load-balancer-config.certificates[0].chain; run chmod o-w on the file",
                         key
                                 + ": every user of this machine can read this file, and it contains a private key; run chmod"
-                                + " o-r on it",
-                        apps + ": every user of this machine can change this file, and it is"
-                                + " backend-config.application-config-dir; run chmod o-w on it");
+                                + " o-r on the file",
+                        apps + ": every user of this machine can change this file, which is"
+                                + " backend-config.application-config-dir; run chmod o-w on the file");
     }
 
     private static List<String> warnings(Loading loading) throws ConfigException {

@@ -176,7 +176,8 @@ class DirectoryScanTest {
         assertThat(ports(reading)).containsExactly(1);
         assertThat(reading.problems())
                 .extracting(Problem::message)
-                .containsExactly("is not a directory", "its applications are kept until it can be read again");
+                .containsExactly(
+                        "is not a directory", "its applications are kept until the directory can be read again");
     }
 
     @Test

@@ -132,7 +132,7 @@ class TlsSchemaTest {
         assertThat(balancer(certificate + ", \"plain-ports\": [443]").problems())
                 .singleElement()
                 .asString()
-                .contains("plain-ports: 443 cannot be a plain port", "https-redirect-port to off");
+                .contains("plain-ports: 443 cannot be a plain port", "https-redirect-port to 'off'");
         assertThat(balancer(certificate + ", \"plain-ports\": [443], \"https-redirect-port\": 8080")
                         .problems())
                 .hasSize(1);

@@ -35,7 +35,8 @@ public enum FleetProblem implements ProblemCode {
     VIRTUAL_IP_IN_USE(warning(
             "virtual IP",
             "{machine} cannot take the virtual IP",
-            "The virtual IP {address} is already in use on {device} by a host that is not a reachable member of the cluster.",
+            "The virtual IP {address} is already in use on {device} by a host outside the cluster, or by an"
+                    + " unreachable member.",
             "Check the connection to the other load balancers, and make sure that no other host uses the"
                     + " address.")),
     VIRTUAL_IP_NOT_TAKEN(warning(
@@ -52,7 +53,7 @@ public enum FleetProblem implements ProblemCode {
     PARENT_PORTS_EXHAUSTED(warning(
             "parents",
             "{machine} cannot announce everything to its parents",
-            "{application} is not announced in full, because parents.ports has no free port or the limit of"
+            "{application} is only partly announced. Either parents.ports has no free port, or the limit of"
                     + " {limit} ports is reached.",
             "Widen parents.ports, or move applications to another branch.")),
     BRANCH_TOO_MANY_VERSIONS(warning(
@@ -64,13 +65,13 @@ public enum FleetProblem implements ProblemCode {
             "parents",
             "{machine} cannot announce everything to its parents",
             "{application} has several listen ports, and only the routes of {port} are announced.",
-            "Give all its backends the same listen-port.")),
+            "Give all backends of the application the same listen-port.")),
     BRANCH_PATHS_DIFFER(warning(
             "parents",
             "{machine} cannot announce everything to its parents",
-            "Some domains of {application} are not announced, because they use different paths from its other"
+            "Some domains of {application} are not announced, because they use different paths from the application's other"
                     + " domains. An announcement has only one list of paths for all domains.",
-            "Give all its backends the same domains and paths.")),
+            "Give all backends of the application the same domains and paths.")),
     BRANCH_CLIENT_CA(warning(
             "parents",
             "{machine} cannot ask for client certificates",
@@ -86,12 +87,14 @@ public enum FleetProblem implements ProblemCode {
     DATABASE_UNREACHABLE(warning(
             "shared configuration",
             "{machine} cannot use the database",
-            "The database cannot be used ({error}), so changes come from other load balancers.",
+            "The database cannot be used ({error}), so this load balancer gets configuration changes from the other"
+                    + " load balancers.",
             "Check the connection from this machine to the database.")),
     DATABASE_DOWN(warning(
             "shared configuration",
             "{machine} cannot use the database",
-            "The database cannot be used ({error}), so this load balancer serves its last good copy.",
+            "The database cannot be used ({error}), so this load balancer serves its last good copy of the shared"
+                    + " configuration.",
             "Check that the database is running and reachable.")),
     DATABASE_DOWN_WITHOUT_COPY(warning(
             "shared configuration",
@@ -102,8 +105,8 @@ public enum FleetProblem implements ProblemCode {
     DATABASE_COPY_NOT_SAVED(warning(
             "shared configuration",
             "{machine} cannot save the shared configuration",
-            "The last good copy {file} cannot be written ({error}), so recent changes would be missing after"
-                    + " a restart while the database is down.",
+            "The last good copy {file} cannot be written ({error}). If this load balancer restarts while the"
+                    + " database is down, recent changes will be missing.",
             "Check the free space and the permissions of the state directory.")),
     DATABASE_DOCUMENT_INVALID(warning(
             "shared configuration",
@@ -114,7 +117,7 @@ public enum FleetProblem implements ProblemCode {
             "shared configuration",
             "{machine} ignores a change in the database",
             "{count} more documents in the database are not valid.",
-            "Correct the listed documents to see the others.")),
+            "Correct the documents that are already listed. The remaining ones will then be shown.")),
     SCALING_SUSPENDED(warning(
             "orchestrator",
             "The orchestrator on {machine} cannot scale",
@@ -138,14 +141,14 @@ public enum FleetProblem implements ProblemCode {
     ORCHESTRATOR_PRIMARY_AMBIGUOUS(warning(
             "orchestrator.primary",
             "There are several primary orchestrators",
-            "{members} each consider themselves the primary, but only the master acts.",
+            "{members} each claim to be the primary. Only the current master adds and removes machines.",
             "Give each host a unique name, and configure the same primary on all orchestrators.")),
     LEDGER_MISSING(warning(
             "orchestrator",
             "The orchestrator on {machine} has no ledger",
-            "The orchestrator has no ledger of its own yet, and waits {seconds} s for machines that were"
-                    + " ordered earlier.",
-            "If there are none, send POST /api/v1/orchestrator/forget.")),
+            "The orchestrator has no ledger of its own yet. It waits {seconds} s in case"
+                    + " machines that were ordered earlier are still starting.",
+            "If no machines are starting, send POST /api/v1/orchestrator/forget.")),
     LEDGER_NOT_SAVED(warning(
             "orchestrator",
             "The orchestrator on {machine} cannot save its ledger",

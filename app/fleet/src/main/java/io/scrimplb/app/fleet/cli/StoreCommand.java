@@ -36,8 +36,9 @@ public final class StoreCommand {
     private final OptionSpec owner = OptionSpec.builder("--owner")
             .paramLabel("ROLE")
             .type(String.class)
-            .description("Role that owns the tables. Its password comes from PGPASSWORD or ~/.pgpass. Default: the"
-                    + " store's configured user")
+            .description(
+                    "PostgreSQL role that owns the tables. The role's password comes from PGPASSWORD or ~/.pgpass. Default: the"
+                            + " store's configured user")
             .build();
     /** The {@code --to} option; null unless the command is {@code move}. */
     private @Nullable OptionSpec target;
@@ -154,7 +155,7 @@ public final class StoreCommand {
     private String passwordAdvice() {
         return owner.getValue() == null
                 ? "; check load-balancer-config.store.password"
-                : "; the password of --owner comes from PGPASSWORD or ~/.pgpass";
+                : "; the password of the --owner role comes from PGPASSWORD or ~/.pgpass";
     }
 
     private StoreConfig.Login asOwner(StoreConfig.Login login) {
@@ -176,8 +177,8 @@ public final class StoreCommand {
         try (EmbeddedFiles files = new EmbeddedFiles(state)) {
             if (files.current().documents().isEmpty()) {
                 throw new CommandFailure(state.path()
-                        + " contains no documents; run this command as the load balancer's user and with its"
-                        + " state-dir, or run 'scrimp store migrate' to start with an empty store");
+                        + " contains no documents; run this command as the load balancer's user and with the same"
+                        + " state-dir. To start with an empty store instead, run 'scrimp store migrate'");
             }
             migrate(connection, login);
             report(StoreMaintenance.toDatabase(files, connection, ActiveConfig.rules()), "the database", "postgresql");

@@ -69,7 +69,7 @@ public final class DnsSchema implements ConfigSection {
     static final Key<List<InetAddress>> SERVER_ADDRESSES = Key.of(
             "addresses",
             new ListType<>("addresses", REACHABLE),
-            "Addresses of the name server. Required if the name is in the zone.");
+            "Addresses of the name server. Required if the server's own name is inside the zone.");
     static final Key<List<Values>> NAME_SERVERS = Key.of(
             "name-servers",
             new ListType<>("name servers", ObjectType.withShorthand(SERVER_NAME, SERVER_ADDRESSES)),
@@ -88,8 +88,8 @@ public final class DnsSchema implements ConfigSection {
     static final Key<Duration> MAX_STOP_WAIT = Key.of(
                     "max-stop-wait",
                     ScalarTypes.duration(Duration.ZERO, Duration.ofMinutes(10)),
-                    "Maximum time that a stopping load balancer keeps serving after its removal from DNS,"
-                            + " while it waits for the TTL to expire. Set this key on the load balancers that have"
+                    "Maximum time that a stopping load balancer keeps serving after its removal from DNS. This gives"
+                            + " cached DNS answers time to expire. Set this key on the load balancers that have"
                             + " dns.address or dns.update.")
             .defaultsTo("12s");
     static final Key<Boolean> HAND_OUT = Key.of(
@@ -104,7 +104,7 @@ public final class DnsSchema implements ConfigSection {
     static final Key<Integer> WEIGHT = Key.of(
                     "weight",
                     ScalarTypes.integer(1, 1000),
-                    "Relative capacity of this load balancer, used by the weighted policy.")
+                    "Relative capacity of this load balancer, used by the 'weighted' policy.")
             .defaultsTo("100");
 
     private static final Key<Provider> PROVIDER =
@@ -134,7 +134,7 @@ public final class DnsSchema implements ConfigSection {
                     PUBLIC_ADDRESSES,
                     WEIGHT,
                     UPDATE),
-            "Publishes the addresses of healthy load balancers in DNS. Changing it requires a restart.");
+            "Publishes the addresses of healthy load balancers in DNS. Changing these settings requires a restart.");
 
     @Override
     public Key<Values> key() {
@@ -162,7 +162,9 @@ public final class DnsSchema implements ConfigSection {
         }
         if (!publishesRecords && dns.has(ZONE)) {
             problems.add(
-                    dns, ZONE, "has no effect; add an address such as 0.0.0.0:53 to answer queries, or set 'update'");
+                    dns,
+                    ZONE,
+                    "has no effect; set 'address' (such as 0.0.0.0:53) to answer DNS queries, or set 'update' to use a DNS provider");
         }
         if (dns.is(PUBLIC_ADDRESSES, addresses -> addresses.size() > MAX_PUBLIC_ADDRESSES)) {
             problems.add(dns, PUBLIC_ADDRESSES, "has more than " + MAX_PUBLIC_ADDRESSES + " addresses");

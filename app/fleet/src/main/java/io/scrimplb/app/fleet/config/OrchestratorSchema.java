@@ -47,10 +47,14 @@ public final class OrchestratorSchema implements ConfigSection {
     private static final Key<String> QUERY = Key.of(
             "query", ScalarTypes.TEXT, "PromQL query that returns a single value. Use either this key or 'metric'.");
     private static final Key<Double> ABOVE = Key.of(
-                    "above", NUMBER, "A machine is added if the value of any rule is above this threshold.")
+                    "above",
+                    NUMBER,
+                    "Upper threshold of this rule. A machine is added if any rule is above its upper threshold.")
             .mandatory();
     private static final Key<Double> BELOW = Key.of(
-                    "below", NUMBER, "A machine is removed if the values of all rules are below this threshold.")
+                    "below",
+                    NUMBER,
+                    "Lower threshold of this rule. A machine is removed if every rule is below its lower threshold.")
             .mandatory();
 
     private static final Key<ProviderType> TYPE = Key.of(
@@ -67,7 +71,7 @@ public final class OrchestratorSchema implements ConfigSection {
     private static final Key<Path> COMMAND = Key.of(
             "command",
             ScalarTypes.FILE,
-            "For 'command': the program to run. Its arguments are 'add' or 'remove', the machine name, and"
+            "For 'command': the program to run. Its arguments are the action ('add' or 'remove'), the machine name, and"
                     + " the master's term number.");
     private static final Key<URI> URL = Key.of(
             "url",

@@ -238,7 +238,7 @@ final class DatabaseDocuments implements PeerExchange.Store {
                         Kind.UNKNOWN,
                         "it is not known whether " + edit.key()
                                 + " was changed, because the database connection was lost (" + Database.reason(e)
-                                + "); read it again to check");
+                                + "); read the document again to check");
             } else if (state.equals("55P03")) {
                 throw new StoreException(
                         Kind.UNAVAILABLE,

@@ -245,7 +245,7 @@ class RecordUpdaterTest {
         RecordUpdater astray = keepAt(url -> new DnsProvider.DigitalOcean(url, TOKEN), Map.of(), "", "192.0.2.1");
 
         assertThat(refused.problem().orElseThrow().argument("error")).endsWith("got status 401: bad Bearer ***");
-        assertThat(astray.problem().orElseThrow().message()).contains("check the url");
+        assertThat(astray.problem().orElseThrow().message()).contains("check the 'url' setting");
         assertThat(changes).isEmpty();
         URI url = URI.create("https://a.test");
         assertThat(List.of(

@@ -554,7 +554,7 @@ class OidcLoginTest {
 
     @Test
     void aProviderBehindItsOwnLoginIsAProblem() {
-        await().until(() -> admin("status").contains("it is itself protected by the auth filter"));
+        await().until(() -> admin("status").contains("the provider is itself protected by the auth filter"));
     }
 
     @Test

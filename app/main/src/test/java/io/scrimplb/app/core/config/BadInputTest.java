@@ -55,8 +55,8 @@ class BadInputTest {
                 arguments(
                         "{\"bind-address\": \"203.0.113.7\", \"provider\": \"dummy\"}",
                         "1:18 bind-address: 203.0.113.7 is a public address, and without a cluster secret anybody"
-                                + " could join: set cluster-secret ('scrimp secret' prints one), or use a private address,"
-                                + " such as that of a VPN"),
+                                + " could join: set cluster-secret ('scrimp secret' prints one), or use a private"
+                                + " or VPN address"),
                 arguments(
                         "{\"advertise-address\": \"0.0.0.0\"}",
                         "1:23 advertise-address: other members cannot reach 0.0.0.0; use an address of this machine"),
@@ -233,7 +233,8 @@ class BadInputTest {
                                 + "{\"name\": \"a\", \"application-port\": 1},\n"
                                 + "{\"name\": \"a\", \"application-port\": 1}]}}",
                         "3:10 backend-config.applications[1].name: \"a\" is already the name of the application at"
-                                + " scrimp.json:2:10; rename one, or give both the same routes and different addresses"),
+                                + " scrimp.json:2:10; rename one of the two. To balance requests between them, give"
+                                + " both the same routes and different addresses"),
                 arguments("[]", "1:1: expected an object { … }, not a list"),
                 arguments("", "1:1: the file is empty; write at least {}"),
                 arguments("{} {}", "1:4: unexpected text after the end of the document; remove it"),
@@ -363,7 +364,7 @@ class BadInputTest {
         assertThat(LOADING.of(huge).problems())
                 .containsExactly("huge.json: is larger than 1024 KiB; check that it is the right file");
         assertThat(LOADING.of(binary).problems())
-                .containsExactly("binary.json: is not UTF-8 text; save it in that encoding");
+                .containsExactly("binary.json: is not UTF-8 text; save the file as UTF-8");
         assertThat(LOADING.of(folder).problems()).containsExactly("folder.json: is a directory, not a file");
     }
 

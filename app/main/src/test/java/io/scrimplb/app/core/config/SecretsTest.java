@@ -175,7 +175,7 @@ class SecretsTest {
                         .with("SCRIMP_PREVIOUS_CLUSTER_SECRET", PREVIOUS.reveal())
                         .problems())
                 .containsExactly("environment SCRIMP_PREVIOUS_CLUSTER_SECRET previous-cluster-secret: is set"
-                        + " without cluster-secret; rename it to cluster-secret, because a previous secret"
+                        + " without cluster-secret; rename this key to cluster-secret. A previous secret"
                         + " is needed only while you change secrets");
     }
 

@@ -489,7 +489,7 @@ class ApplicationCommandsTest {
                 """;
         Path shop = Files.writeString(apps.resolve("shop.yaml"), text);
 
-        assertThat(scrimp("add", "shop", "--header", "A: b")).startsWith("1 ").contains("differ in filters");
+        assertThat(scrimp("add", "shop", "--header", "A: b")).startsWith("1 ").contains("different values for filters");
 
         assertThat(shop).hasContent(text);
     }
@@ -571,7 +571,7 @@ class ApplicationCommandsTest {
         String output = scrimp("add", "wiki=" + wiki);
 
         assertThat(get("/wiki")).isEqualTo("wiki");
-        assertThat(output).startsWith("0 ").contains("its last deploy is no longer used");
+        assertThat(output).startsWith("0 ").contains("no longer uses the target set by 'scrimp deploy'");
         balancer.close();
         startBalancer();
         assertThat(get("/wiki")).isEqualTo("wiki");

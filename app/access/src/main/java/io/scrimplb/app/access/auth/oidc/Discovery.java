@@ -44,8 +44,8 @@ public record Discovery(
     static Discovery of(JsonNode document, URI configured) throws IOException {
         String issuer = document.path("issuer").asText();
         if (!withoutSlash(issuer).equals(withoutSlash(configured.toString()))) {
-            throw new IOException(
-                    "it reports its issuer as \"" + MessageExcerpt.ofText(issuer) + "\"; set 'issuer' to that value");
+            throw new IOException("the provider reports its issuer as \"" + MessageExcerpt.ofText(issuer)
+                    + "\"; set 'issuer' to that value");
         }
         List<String> methods = texts(document.path("token_endpoint_auth_methods_supported"));
         return new Discovery(

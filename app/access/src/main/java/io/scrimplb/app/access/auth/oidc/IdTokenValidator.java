@@ -69,8 +69,9 @@ final class IdTokenValidator {
             fetch(source);
         }
         if (!isSigned(token)) {
-            throw new IOException("its ID token is not signed with one of its public keys; configure the provider to"
-                    + " sign with RS256 or ES256");
+            throw new IOException(
+                    "its ID token is not signed with a key that the provider publishes; configure the provider to"
+                            + " sign with RS256 or ES256");
         }
         JsonNode claims;
         try {
@@ -88,7 +89,7 @@ final class IdTokenValidator {
             // Do not chain the exception, because its message contains the token.
             throw new IOException(
                     invalid.hasExpired() || invalid.hasErrorCode(ErrorCodes.NOT_YET_VALID)
-                            ? "its ID token has expired or is not valid yet; check the clocks of both machines"
+                            ? "its ID token has expired or is not valid yet; check the clocks of this machine and the provider"
                             : "its ID token has the wrong issuer or audience, or lacks a claim; check"
                                     + " 'issuer' and 'client-id'");
         }
@@ -108,7 +109,7 @@ final class IdTokenValidator {
             keys = new JsonWebKeySet(json.text(source.fetch())).getJsonWebKeys();
             fetched = clock.instant();
         } catch (JoseException | ClassCastException bad) {
-            throw new IOException("its jwks_uri does not return a key set", bad);
+            throw new IOException("the provider's 'jwks_uri' does not return a key set", bad);
         }
     }
 

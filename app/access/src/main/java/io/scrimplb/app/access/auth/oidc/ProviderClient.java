@@ -67,15 +67,16 @@ final class ProviderClient {
         if (reply.status() == 401
                 || new String(reply.body(), StandardCharsets.UTF_8)
                         .matches("(?s).*\"(invalid|unauthorized)_client\".*")) {
-            throw new IOException("it rejected the client credentials; check client-id and client-secret, and enable"
-                    + " client_secret_basic at the provider");
+            throw new IOException(
+                    "the provider rejected the client credentials; check client-id and client-secret, and enable"
+                            + " client_secret_basic at the provider");
         }
         if (reply.status() == 400 || new String(reply.body(), StandardCharsets.UTF_8).contains("\"invalid_grant\"")) {
             return Optional.empty();
         }
         JsonNode tokens = object(request, reply);
         if (!tokens.path("id_token").isTextual()) {
-            throw new IOException("it sent no ID token; enable the openid scope at the provider");
+            throw new IOException("the provider sent no ID token; enable the 'openid' scope at the provider");
         }
         JsonNode claims = validator.claims(
                 tokens.path("id_token").asText(),
@@ -129,8 +130,8 @@ final class ProviderClient {
         try {
             BoundedHttpClient.Reply reply = http.send(request);
             if (reply.header("X-Scrimp-Error").orElse("").equals(ErrorCause.UNAUTHORIZED.label())) {
-                throw new IOException(
-                        "it is itself protected by the auth filter; exclude its domain with an 'unless' condition");
+                throw new IOException("the provider is itself protected by the auth filter; exclude its domain with an"
+                        + " 'unless' condition");
             }
             return reply;
         } catch (IOException e) {

@@ -47,7 +47,7 @@ public record User(String subject, String email, String name, List<String> group
         }
         // OpenID Connect Core, 5.3.2.
         if (!info.isMissingNode() && !info.path("sub").asText().equals(subject)) {
-            throw new IOException("its userinfo response and its ID token identify different users");
+            throw new IOException("the provider's userinfo response and ID token identify different users");
         }
         JsonNode listed = (token.has("groups") ? token : info).path("groups");
         List<String> groups = new ArrayList<>();

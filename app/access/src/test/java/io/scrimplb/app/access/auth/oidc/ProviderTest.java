@@ -161,7 +161,7 @@ class ProviderTest {
                 claims -> claims);
         for (TestProvider.Signer forger : forgers) {
             remote.signer = forger;
-            assertFails(claims -> {}, "not signed with one of its public keys");
+            assertFails(claims -> {}, "not signed with a key that the provider publishes");
         }
     }
 

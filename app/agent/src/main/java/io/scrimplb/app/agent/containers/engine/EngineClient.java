@@ -222,7 +222,7 @@ public final class EngineClient implements AutoCloseable {
                 return;
             }
             if (message.decoderResult().isFailure()) {
-                throw new IOException("its response is truncated or is not HTTP");
+                throw new IOException("the engine's response is truncated or is not HTTP");
             }
             if (message instanceof HttpResponse response) {
                 status = response.status().code();

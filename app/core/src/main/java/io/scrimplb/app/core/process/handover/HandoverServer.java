@@ -155,12 +155,12 @@ public final class HandoverServer implements AutoCloseable {
         try (HandoverConnection connection = new HandoverConnection(accepted)) {
             if (!connection.isSameUser(socket)) {
                 log.warn("refused a replacement request from a process that belongs to another user");
-                connection.abort("it belongs to another user; run the new process as that user");
+                connection.abort("the running process belongs to another user; run the new process as that user");
                 return;
             }
             JsonNode hello = connection.receive(HandoverConnection.HELLO, ANSWER);
             if (!busy.compareAndSet(false, true)) {
-                connection.abort("another process is about to replace it");
+                connection.abort("another process is about to replace the running process");
                 return;
             }
             boolean resumed;

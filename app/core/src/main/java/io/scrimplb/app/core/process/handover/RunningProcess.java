@@ -99,8 +99,8 @@ public final class RunningProcess implements AutoCloseable {
                     throw new HandoverException(
                             Kind.REFUSED,
                             "a process uses " + state.path() + " but does not listen at " + socket
-                                    + ": it runs an older version or belongs to another user; restart that"
-                                    + " process instead of replacing it");
+                                    + ". That process runs an older version or belongs to another user; restart it"
+                                    + " instead of replacing it");
                 }
             }
             LockSupport.parkNanos(SEARCH_PAUSE_NANOS);

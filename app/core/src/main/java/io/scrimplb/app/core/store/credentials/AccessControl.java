@@ -54,7 +54,8 @@ public final class AccessControl implements Feature, ApiTokens {
     static final Duration FETCH_TIME = Duration.ofMinutes(10);
 
     private static final String REVOKED =
-            "this load balancer was revoked; stop it, or run 'scrimp invite --role lb' on another load balancer";
+            "this load balancer was revoked; stop it, or readmit it with 'scrimp invite --role lb' on"
+                    + " another load balancer";
     private static final int FORGET_SECONDS = 60;
     private static final Logger log = LoggerFactory.getLogger(AccessControl.class);
 
@@ -240,8 +241,7 @@ public final class AccessControl implements Feature, ApiTokens {
     public CompletableFuture<Optional<Replication>> register(ApiTokens.Signed signed) {
         ApiToken token = signed.token();
         if (token.isOfSession()) {
-            throw new IllegalArgumentException(
-                    "this is a session token, which is already listed for as long as the session lasts");
+            throw new IllegalArgumentException("this is a session token, which does not need to be registered");
         }
         return register(
                 signed.credential(),

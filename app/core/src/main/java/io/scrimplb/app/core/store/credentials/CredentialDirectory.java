@@ -236,7 +236,7 @@ public final class CredentialDirectory {
                         .anyMatch(one ->
                                 one.credential().equals(id) && one.present().isPresent() && !one.isCalled(name))) {
             throw new RefusedException(
-                    name + " joined with a token that other members also use, and could rejoin with it; run"
+                    name + " joined with a token that other members also use, and could use that token to rejoin; run"
                             + " 'scrimp revoke " + id.substring(0, SHORT_ID)
                             + "' to revoke the token and all members that use it");
         }

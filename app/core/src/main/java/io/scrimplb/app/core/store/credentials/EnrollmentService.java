@@ -138,7 +138,7 @@ final class EnrollmentService {
 
     private IssuedCredential enroll(IssuedCredential parent, Enrollment request) throws RefusedException {
         if (!MachineKey.isProof(request.proof(), request.publicKey(), parent.id())) {
-            throw new RefusedException("the request does not prove possession of its key");
+            throw new RefusedException("the request does not prove that the machine holds its private key");
         }
         String id = MachineKey.idOf(request.publicKey());
         IssuedCredential known = table.find(id).orElse(null);
@@ -196,8 +196,9 @@ final class EnrollmentService {
                                         .count()
                                 >= MAX_TOKEN_MACHINES)) {
             throw new RefusedException(
-                    "too many machines have recently joined with tokens, so this machine can restart only"
-                            + " while its token is valid; create a new token. The limit of machines per token is "
+                    "too many machines have recently joined with tokens. This machine gets no credential of its own"
+                            + " and cannot rejoin after its token expires; create a new token. The limit of"
+                            + " machines per token is "
                             + MAX_MACHINES_OF_TOKEN);
         }
     }

@@ -81,9 +81,10 @@ final class DocumentTable {
         read.history().ifPresent(history -> histories.put(key, history));
         if (read.damaged() > 0 || read.history().isEmpty()) {
             LOG.error(
-                    "the file of {} is damaged; {}, unless another load balancer has an intact copy; the damaged file is {}",
+                    "the document {} is damaged on disk: {}. If another load balancer has an intact copy, the"
+                            + " document will be restored from there. The damaged file is {}",
                     key,
-                    read.history().isEmpty() ? "none of it can be recovered" : "its newest intact revision is used",
+                    read.history().isEmpty() ? "no revision can be read" : "its newest intact revision is used",
                     setAside(file));
             read.history().ifPresent(this::write);
         }
@@ -307,7 +308,11 @@ final class DocumentTable {
         } catch (IOException e) {
             String why = IoErrorText.text(e);
             if (!why.equals(unwritten.put(history.key(), why))) {
-                LOG.error("{} is used, but cannot be written to {}: {}", history.key(), files.place(), why);
+                LOG.error(
+                        "the document {} is in effect, but cannot be written to {}: {}",
+                        history.key(),
+                        files.place(),
+                        why);
             }
         }
     }

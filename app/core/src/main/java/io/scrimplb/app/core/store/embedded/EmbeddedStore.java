@@ -155,7 +155,7 @@ public final class EmbeddedStore implements ConfigStore {
                     .filter(conflict -> !known.contains(conflict.id()))
                     .forEach(conflict -> LOG.warn(
                             "conflict: the change to {} by {} at {} is overridden by a later change to the"
-                                    + " same key until the conflict is resolved",
+                                    + " same key. The later change applies until you resolve the conflict",
                             key,
                             conflict.author(),
                             conflict.time()));

@@ -282,7 +282,7 @@ class HandoverTest {
     @Test
     void onlyOneNewProcessAtATimeIsServed() throws Exception {
         try (RunningProcess first = find()) {
-            assertThatThrownBy(this::find).hasMessage("another process is about to replace it");
+            assertThatThrownBy(this::find).hasMessage("another process is about to replace the running process");
             first.abort("enough");
         }
     }
@@ -324,7 +324,8 @@ class HandoverTest {
         Files.setOwner(
                 socket, socket.getFileSystem().getUserPrincipalLookupService().lookupPrincipalByName("nobody"));
 
-        assertThatThrownBy(this::find).hasMessage("it belongs to another user; run the new process as that user");
+        assertThatThrownBy(this::find)
+                .hasMessage("the running process belongs to another user; run the new process as that user");
         assertThat(calls).isEmpty();
     }
 
