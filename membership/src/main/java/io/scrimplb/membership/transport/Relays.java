@@ -92,7 +92,11 @@ final class Relays {
         whenReached = listener;
     }
 
-    /** Tests whether {@code member} can be reached through {@code relay}. If it cannot, the relay answers only if it has evidence that the member is gone. */
+    /**
+     * Sends a probe to {@code member} through {@code relay}. If the probe arrives, the member replies with {@code
+     * REACHED}. If the relay knows that the member is gone, the relay replies with {@code CLOSE}. Otherwise there is no
+     * reply.
+     */
     void probe(UUID relay, UUID member) {
         send(relay, Frames.TO_RELAY, RelayFrame.of(Type.PROBE, member, PROBE_CIRCUIT));
     }

@@ -51,8 +51,8 @@ public final class EnrollmentClient {
      * @throws IOException if no response arrives in time
      */
     public byte[] ask(InetSocketAddress address, byte[] request) throws IOException, TrustException {
-        // The server is not verified until the TLS handshake has finished. This is safe because, at that point, we have
-        // sent only our certificate and not the request.
+        // handshake() completes the TLS handshake and then verifies the server. The request is sent only after that
+        // check, so an impostor sees nothing but our certificate.
         try (SSLSocket socket = TlsEngines.socket(keys, verifier.trusted(), PROTOCOL)) {
             socket.connect(address, CONNECT_MILLIS);
             socket.setSoTimeout(READ_MILLIS);

@@ -23,7 +23,7 @@ final class SecretStrength {
             return Optional.of("is shorter than " + MIN_CHARS + " characters");
         }
         if (FILE_NAME.matcher(text).matches()) {
-            return Optional.of("looks like a file name, which belongs in SCRIMP_CLUSTER_SECRET_FILE");
+            return Optional.of("looks like a file name, which belongs in the setting's _FILE environment variable");
         }
         if (text.codePoints().distinct().count() < MIN_DIFFERENT) {
             return Optional.of("has fewer than " + MIN_DIFFERENT + " different characters");

@@ -39,8 +39,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <ul>
  * <li>The route's filters for the destination.
- * <li>The access filters of <em>siblings</em>, which are other applications on the same server. A sibling's filters run
- * if its route matches the destination or an {@linkplain RequestPath#aliases alias}, ignoring case.
+ * <li>The access filters of <em>siblings</em>, which are other applications that forward to the same server program. A
+ * sibling's filters run if its route matches the destination or an {@linkplain RequestPath#aliases alias}, ignoring
+ * case.
  * </ul>
  *
  * <p>Each instance handles one request and is confined to an event loop.

@@ -247,8 +247,10 @@ final class ConditionMatcher {
     }
 
     /**
-     * Returns whether a fully decoded path may have extra text after the file name. For example, {@code /a.php/b.css}
-     * may refer to the file {@code a.php}, and {@code /a;b.css} to the file {@code a}.
+     * Returns whether a server might ignore the end of {@code path} when it looks up the file. For example, {@code
+     * /a.php/b.css} looks like a style sheet but may run {@code /a.php}. Some servers also stop reading at a semicolon.
+     *
+     * @param path a fully decoded path
      */
     private static boolean mayEndEarlier(String path) {
         byte[] bytes = path.getBytes(ISO_8859_1);

@@ -40,7 +40,7 @@ public final class StallDetector {
     private volatile long trustNanos;
     private volatile long trustedUntilNanos;
 
-    /** Returns whether requests have been waiting without any response arriving from the endpoint. */
+    /** Returns whether the endpoint seems to have stopped responding. */
     public boolean isStalled() {
         return sinceNanos != 0;
     }

@@ -22,8 +22,8 @@ final class Acceptor extends ChannelInboundHandlerAdapter {
     private static final Logger log = LoggerFactory.getLogger(Acceptor.class);
 
     /**
-     * A listening socket is closed only after its backlog is empty. The backlog counts as empty once no connection has
-     * arrived within this interval.
+     * Before closing a listening socket, the acceptor tries to empty its backlog. The backlog counts as empty once no
+     * connection has arrived within this interval.
      */
     private static final long QUIET_MILLIS = 1;
 

@@ -105,8 +105,8 @@ public final class BanResources {
             if (body.size() > (timed ? 2 : 1) || !request.query().isEmpty()) {
                 return Reply.text(
                         400,
-                        "this request takes no query parameters, and its body may contain only the field 'addresses'"
-                                + (banning ? " and for" : ""));
+                        "this request takes no query parameters, and its body may contain only 'addresses'"
+                                + (banning ? " and 'for'" : ""));
             }
             String who = "operator " + request.caller().name();
             Bans.Changed changed = (banning

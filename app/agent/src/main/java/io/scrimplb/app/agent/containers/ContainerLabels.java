@@ -40,8 +40,8 @@ record ContainerLabels(
     /**
      * An application defined by a container's labels.
      *
-     * @param replaced a variant of the definition with a longer queue timeout, used while the container is being
-     *     replaced
+     * @param replaced a variant of the definition that is used while the container is being replaced. Its default queue
+     *     size and timeout are larger
      * @param settings the parsed settings, with built-in defaults applied
      */
     record Labelled(ApplicationDefinition config, ApplicationDefinition replaced, ApplicationSettings settings) {

@@ -131,9 +131,10 @@ public final class ConfigLoader {
 
     /**
      * Loads just enough of an invalid configuration to contact the running process, such as the admin address and
-     * token. This helps when the file was broken after the process started.
+     * token. This helps when the file was broken after the process started, or uses environment variables that only
+     * that process has.
      *
-     * @param failure the exception from {@link #load}. It is rethrown if the required keys are affected
+     * @param failure the exception from {@link #load}. It is rethrown if it concerns a required key or the whole file
      */
     public LoadedConfig loadToLocate(LoadRequest request, ConfigException failure) throws ConfigException {
         if (failure.problems().stream()

@@ -53,7 +53,7 @@ public enum FleetProblem implements ProblemCode {
     PARENT_PORTS_EXHAUSTED(warning(
             "parents",
             "{machine} cannot announce everything to its parents",
-            "{application} is only partly announced. Either parents.ports has no free port, or the limit of"
+            "Some or all of {application} is not announced. Either parents.ports has no free port, or the limit of"
                     + " {limit} ports is reached.",
             "Widen parents.ports, or move applications to another branch.")),
     BRANCH_TOO_MANY_VERSIONS(warning(

@@ -8,13 +8,14 @@ import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
- * Decides which filters an application uses when its backends disagree. Filters run before an endpoint is chosen, so
- * all endpoints must share them. Backends with different filters get no requests.
+ * Decides which filters an application uses when its backends announce different filters. An application can have only
+ * one set of filters, because filters run before an endpoint is chosen.
  *
- * <p>A <em>holder</em> is a backend that announced the active filters. If one holder changes its filters, the new
- * filters become active.
+ * <p>The backends that announced the filters now in use are called <em>holders</em>. Any holder can change the
+ * application's filters by announcing new ones. Backends whose filters do not match get no requests.
  *
- * <p>A <em>stranger</em> is a new backend with different filters. It cannot take over while a holder is available.
+ * <p>A backend that joins with different filters is called a <em>stranger</em>. Its filters are used only if no holder
+ * is available.
  *
  * @param offers the first endpoint of each holder
  */

@@ -11,9 +11,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Lowers the thread priority of the JVM's optimizing compiler (C2) on Linux.
  *
- * <p>Just after startup, C2 uses over half a second of CPU time, which delays requests on a small machine. We measured
- * the first four seconds on one core at 3,000 requests per second. A nice value of 15 cut the p99 latency from 72-100
- * ms to about 35 ms.
+ * <p>Just after startup, C2 uses over half a second of CPU time, which delays requests on a small machine. This class
+ * gives C2 a nice value of 5, so that requests take precedence; see {@link #NICENESS}.
  *
  * <p>The quick compiler (C1) keeps its priority, because code would otherwise stay interpreted.
  */

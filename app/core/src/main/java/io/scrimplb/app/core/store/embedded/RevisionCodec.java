@@ -87,8 +87,8 @@ final class RevisionCodec {
     static String write(DocumentHistory history) {
         List<Revision> revisions = history.revisions();
         StringBuilder text = new StringBuilder();
-        // The first line lists the IDs of superseded revisions. Omit the parents of stored revisions, because the
-        // reader can infer those.
+        // Write the IDs of replaced revisions on the first line. Skip an ID if a later line names it as a parent,
+        // because a parent is already known to be replaced.
         Set<String> parents = new HashSet<>();
         revisions.forEach(revision -> parents.addAll(revision.parents()));
         List<String> forgotten =
