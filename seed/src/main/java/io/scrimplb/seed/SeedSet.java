@@ -101,7 +101,7 @@ public final class SeedSet {
     private static SeedCorruptException corrupt(String location, SeedVersion version, String why) {
         return new SeedCorruptException(
                 location + " is not a seed object (" + why
-                        + "); the next load balancer that publishes there replaces it",
+                        + "); it will be overwritten the next time a load balancer publishes its address",
                 version);
     }
 

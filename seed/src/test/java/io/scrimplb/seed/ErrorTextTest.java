@@ -37,7 +37,7 @@ class ErrorTextTest {
                 "{`a` 1} | expected a colon before '1'",
                 "{'a': 1} | expected a key in double quotes, but found '''",
                 "<html> | expected a value, but found '<'",
-                "{`a`: secret} | a word has no quotes; put strings in double quotes",
+                "{`a`: secret} | found an unquoted word; put strings in double quotes",
                 "{`a`: `b | a string has no closing quote",
                 "{`a`: | the text ends too early",
                 "{`a`: 1.} | unexpected '}' in a number",

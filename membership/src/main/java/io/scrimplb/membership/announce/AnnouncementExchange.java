@@ -61,7 +61,8 @@ public final class AnnouncementExchange {
     private static final Logger LOG = LoggerFactory.getLogger(AnnouncementExchange.class);
 
     private static final String TOO_LARGE = "its announcement has more than " + WireLimits.TOKEN_MESSAGE_BYTES
-            + " bytes, which is the limit for a member with a join token; its last announcement stays in use: announce fewer"
+            + " bytes, which is the limit for a member with a join token. The previous announcement"
+            + " stays in use; announce fewer"
             + " applications, or join with the cluster secret";
 
     private final WireCodec codec = new WireCodec();
@@ -127,8 +128,8 @@ public final class AnnouncementExchange {
         reports.retain(next.members().stream().map(Member::id).collect(Collectors.toSet()));
         if (enough && backends.leftOut() > 0) {
             trouble(ClusterProblem.Kind.TOO_MANY_BACKENDS.of(
-                    "the cluster has more than " + BackendTable.MAX_BACKENDS + " backends: the applications of "
-                            + backends.leftOut() + " of them are not used",
+                    "the cluster has more than " + BackendTable.MAX_BACKENDS + " backends, so the additional backends ("
+                            + backends.leftOut() + ") are ignored",
                     "split the backends into separate clusters"));
         }
         if (!newLoadBalancers.isEmpty()) {
@@ -313,7 +314,7 @@ public final class AnnouncementExchange {
         if (grant.role().filter(role -> role != sender.get().role()).isPresent()) {
             complain(
                     sender.get(),
-                    "its join token is for a " + describe(grant.role().get()) + ", but it is a "
+                    "its join token is for a " + describe(grant.role().get()) + ", but the sender is a "
                             + describe(sender.get().role()));
             return;
         }

@@ -132,7 +132,7 @@ public final class OwnAnnouncement {
             for (int i : order.subList(from, Math.min(order.size(), 2 * from + 1))) {
                 applications.set(i, withoutPages(applications.get(i)));
                 problems.add("application " + applications.get(i).name()
-                        + " is announced without its error-pages, which do not fit into one announcement"
+                        + " is announced without its error-pages, because they would make the announcement too large"
                         + (token ? " of a member with a join token (60 kB)" : "") + "; shorten them");
             }
         }

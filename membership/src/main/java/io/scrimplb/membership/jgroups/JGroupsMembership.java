@@ -390,8 +390,8 @@ public final class JGroupsMembership implements Membership {
             try {
                 // Wait for the seeds first. A search without them would fail and delay joining by half a second.
                 if (!seedReader.awaitFirst(FIRST_SEEDS_MILLIS) && spec.role() == Role.LOAD_BALANCER) {
-                    LOG.warn(
-                            "the seed source is slow; starting without it, and joining the other load balancers when it answers");
+                    LOG.warn("the seed source is slow; this load balancer starts alone, and will join the others once"
+                            + " the seeds have been read");
                 }
                 stack.channel().connect(spec.clusterName());
                 joined.complete(null);

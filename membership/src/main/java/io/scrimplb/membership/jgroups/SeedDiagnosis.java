@@ -108,7 +108,7 @@ final class SeedDiagnosis {
                 DialResult found = resultOf(address);
                 if (found.outcome().mayBeAMember()) {
                     ClusterProblem cause = found.outcome() == DialResult.Outcome.MEMBER
-                            ? Kind.JOIN_PENDING.of("a member answers there, but has not admitted this member yet")
+                            ? Kind.JOIN_PENDING.of("the seed responds, but has not admitted this member yet")
                             : cause(found, PATIENCE_NANOS, false).orElse(SILENT);
                     return Optional.of(notFound(List.of(seed.getKey()), cause));
                 }
@@ -178,7 +178,7 @@ final class SeedDiagnosis {
                         searchedNanos,
                         Kind.SEED_UNREACHABLE.of(
                                 "connection refused",
-                                "check that a load balancer runs there, and that this is its cluster port"));
+                                "check that a load balancer runs there, and that the address includes the correct cluster port"));
             case CONNECTED, NO_ANSWER -> afterPatience(searchedNanos, SILENT);
             case ITSELF ->
                 role == Role.LOAD_BALANCER

@@ -81,7 +81,7 @@ final class ClusterPort {
         return new MembershipException(
                 Reason.PORT_TAKEN,
                 "cluster " + ports + " on " + at
-                        + " cannot be bound: stop the program that uses it, or set 'port' to a different value",
+                        + " cannot be bound: stop the program that uses the port, or set 'port' to a different value",
                 failure);
     }
 

@@ -142,11 +142,11 @@ final class NetworkWatch implements AutoCloseable {
                 loop.execute(() -> connections.abortFrom(lost));
             }
             for (InetAddress gone : listening.check(listenAddresses)) {
-                report(
-                        ClusterProblem.Kind.ADDRESS_LOST.of(
-                                "this host lost the address " + gone.getHostAddress()
-                                        + ", to which the cluster port is bound, so other members cannot connect",
-                                "restore the address, or restart this load balancer if it does not switch to another address automatically"));
+                report(ClusterProblem.Kind.ADDRESS_LOST.of(
+                        "this host lost the address " + gone.getHostAddress()
+                                + ", to which the cluster port is bound, so other members cannot connect",
+                        "if this load balancer does not switch to another address automatically, restore the lost"
+                                + " address or restart the load balancer"));
             }
 
             blackHoles.check(suspects).forEach(this::report);

@@ -56,7 +56,7 @@ final class RefusalLog {
         }
         InetAddress from = last;
         LOG.warn(
-                "refused {} on the cluster port, the last from {}: {}",
+                "refused {} on the cluster port, most recently from {}: {}",
                 fresh == 1 ? "a connection" : fresh + " connections",
                 from == null ? "an unknown address" : from.getHostAddress(),
                 why);

@@ -109,7 +109,8 @@ public final class ClusterSecret {
         String own = Normalizer.normalize(stripped, Normalizer.Form.NFC);
         Optional<String> weakness = SecretStrength.weakness(own);
         if (weakness.isPresent() && !allowWeak) {
-            throw refused("it is weak: it " + weakness.get() + CURE + ", or allow it with allow-weak-secret");
+            throw refused(
+                    "it is weak: it " + weakness.get() + CURE + ", or set allow-weak-secret to accept a weak one");
         }
         return new ClusterSecret(own, false);
     }

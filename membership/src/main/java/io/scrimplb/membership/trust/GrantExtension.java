@@ -104,7 +104,7 @@ record GrantExtension(Kind kind, Grant grant, String credential) {
         }
         for (String domain : claims.domains()) {
             if (domain.length() > MAX_DOMAIN_CHARS || !DOMAIN.matcher(domain).matches()) {
-                return Optional.of("has a domain that is not a lower-case host name or *.HOST");
+                return Optional.of("has a domain that is neither a lower-case host name nor a wildcard (*.HOST)");
             }
         }
         return Optional.empty();
@@ -158,7 +158,7 @@ record GrantExtension(Kind kind, Grant grant, String credential) {
         }
         Long until = fields.joinsUntil();
         if (fields.kind() == Kind.TOKEN ? !limited || until == null : until != null) {
-            throw malformed("must have an expiry time if and only if it is a token");
+            throw malformed("is a token without an expiry time, or has an expiry time but is not a token");
         }
         if (until != null && (until < 0 || until > MAX_SECOND)) {
             throw malformed("has a malformed expiry");

@@ -105,7 +105,9 @@ public final class ApplicationRules {
                 && branch.endpoints() <= Branch.MAX_ENDPOINTS
                 && branch.weight() >= 0
                 && branch.weight() <= Branch.MAX_WEIGHT;
-        return counted ? Optional.empty() : Optional.of("the endpoints or the weight of its branch are out of range");
+        return counted
+                ? Optional.empty()
+                : Optional.of("its branch has an endpoint count or a weight that is out of range");
     }
 
     private static Optional<String> brokenOptions(ApplicationOptions options) {
@@ -118,12 +120,12 @@ public final class ApplicationRules {
                 return Optional.of("server-name is not a lower-case host name");
             }
             if (mismatch(PEM, tls.ca())) {
-                return Optional.of("ca must be 1 to " + WireLimits.CA_CHARS + " characters of PEM");
+                return Optional.of("'ca' must be 1 to " + WireLimits.CA_CHARS + " characters of PEM");
             }
         }
         ApplicationOptions.Hsts hsts = options.hsts();
         if (hsts != null && (hsts.maxAgeSeconds() < 0 || hsts.maxAgeSeconds() > MAX_HSTS_SECONDS)) {
-            return Optional.of("the hsts max-age must be between 0 and " + MAX_HSTS_SECONDS + " seconds");
+            return Optional.of("'hsts.max-age' must be between 0 and " + MAX_HSTS_SECONDS + " seconds");
         }
         String settings = options.settings();
         if (settings != null && (mismatch(SETTINGS, settings) || !SettingsSize.fits(settings))) {
@@ -131,7 +133,7 @@ public final class ApplicationRules {
         }
         if (options.compatibleWith().size() > WireLimits.COMPATIBLE_WITH
                 || options.compatibleWith().stream().anyMatch(range -> mismatch(VERSION, range))) {
-            return Optional.of("compatible-with must have at most " + WireLimits.COMPATIBLE_WITH
+            return Optional.of("'compatible-with' must have at most " + WireLimits.COMPATIBLE_WITH
                     + " entries of 1 to 64 printable characters");
         }
         ApplicationOptions.Content content = options.content();
@@ -172,7 +174,7 @@ public final class ApplicationRules {
         }
         for (String path : paths) {
             if (path.length() > WireLimits.PATH_CHARS || !PATH.matcher(path).matches()) {
-                return Optional.of("path '" + printable(path) + "' is not a path that starts with '/'");
+                return Optional.of("path '" + printable(path) + "' must be a valid path that starts with '/'");
             }
         }
         return Optional.empty();

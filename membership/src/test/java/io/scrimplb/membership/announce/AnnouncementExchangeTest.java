@@ -81,7 +81,7 @@ class AnnouncementExchangeTest {
                 .singleElement()
                 .asString()
                 .contains("load balancer other at 10.0.0.1:9999")
-                .endsWith("its join token is for a backend, but it is a load balancer");
+                .endsWith("its join token is for a backend, but the sender is a load balancer");
     }
 
     @Test
@@ -307,7 +307,7 @@ class AnnouncementExchangeTest {
 
         assertThat(told).hasSizeBetween(10, 30).doesNotContain(last.name() + " 2 " + LIMITS);
         assertThat(troubles).hasSize(101 - told.size()).last().asString().contains("more memory");
-        assertThat(reports()).hasSize(troubles.size()).first().asString().contains("its last announcement stays");
+        assertThat(reports()).hasSize(troubles.size()).first().asString().contains("The previous announcement stays");
         exchange.received(from(last, Grant.FULL), offer, 4_000);
         assertThat(told)
                 .as("those with the secret have room of their own")

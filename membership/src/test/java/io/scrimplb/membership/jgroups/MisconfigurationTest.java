@@ -101,7 +101,8 @@ class MisconfigurationTest extends ClusterTest {
                         "closed-port",
                         null,
                         closedPort(),
-                        "connection refused; check that a load balancer runs there, and that this is its cluster port"),
+                        "connection refused; check that a load balancer runs there, and that the address includes"
+                                + " the correct cluster port"),
                 backend(
                         "blocked-port",
                         null,

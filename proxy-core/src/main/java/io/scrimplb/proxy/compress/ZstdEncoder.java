@@ -49,9 +49,9 @@ final class ZstdEncoder implements Encoder {
         } catch (LinkageError | RuntimeException e) {
             LoggerFactory.getLogger(ZstdEncoder.class)
                     .warn(
-                            "responses are compressed with gzip only, because the library for zstd cannot be loaded: {}."
-                                    + " It needs Linux on x86-64 or aarch64, and a java.io.tmpdir that is writable and"
-                                    + " not mounted with noexec",
+                            "responses are compressed with gzip only, because the library for zstd cannot be loaded:"
+                                    + " {}. The library needs Linux on x86-64 or aarch64. In addition, java.io.tmpdir must be"
+                                    + " writable and" + " not mounted with noexec",
                             String.valueOf(e.getMessage()).lines().findFirst().orElse(""));
             return false;
         }

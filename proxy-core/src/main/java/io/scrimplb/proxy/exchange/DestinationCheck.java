@@ -413,8 +413,8 @@ final class DestinationCheck {
         @Override
         public @Nullable LocalReply preview(FilteredRequest request) {
             String substitute = route.upstream().levelsBelow() > 0
-                    ? "the filters for the rewritten path, if a child load balancer rewrites the request"
-                    : "the filters for the index or fallback file, if one is served";
+                    ? "if a child load balancer rewrites the request, the filters for the rewritten path"
+                    : "if an index or fallback file is served, the filters for that file";
             ParsedRequest.of(request).explain(() -> substitute + " apply too");
             return null;
         }

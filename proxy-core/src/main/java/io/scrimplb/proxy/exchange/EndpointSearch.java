@@ -418,7 +418,7 @@ public final class EndpointSearch {
         Endpoint endpoint = attempt.endpoint();
         if (upstream().counters().shouldLogFault(fault, resources.loop().now())) {
             log.warn(
-                    "rejected a response from {} at {}, which is not valid HTTP: {}{}; fix the application",
+                    "rejected a response from {} at {} because the response is not valid HTTP: {}{}; fix the application",
                     upstream().name(),
                     endpoint == null ? "?" : endpoint.shown(),
                     fault,

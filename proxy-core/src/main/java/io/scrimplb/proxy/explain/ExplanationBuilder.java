@@ -77,7 +77,7 @@ final class ExplanationBuilder {
             if (one.suspends()) {
                 end(
                         Fate.Kind.WAITS,
-                        "the filter " + one.name() + " holds the request while it decides whether to allow it");
+                        "the filter " + one.name() + " holds the request until access is granted or denied");
             }
         }
     }

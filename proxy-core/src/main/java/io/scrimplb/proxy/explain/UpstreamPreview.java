@@ -209,7 +209,7 @@ final class UpstreamPreview {
             case DRAINING -> "is being drained by an operator";
             case HELD -> "its machine has asked for requests to be held briefly";
             case SLEEPING -> "is asleep, and will be started by the next request";
-            case WAITING -> "its version may not serve alongside the current version";
+            case WAITING -> "its version is not allowed to serve alongside the current version";
             case UNCHECKED -> "has not passed its health check yet";
             case DISABLED -> "was disabled by an operator";
             case EJECTED ->
@@ -272,6 +272,6 @@ final class UpstreamPreview {
         String first = describePolicy(policy.first(), cookie, request, rating);
         return request.cookie(cookie) == null
                 ? "a new client without the cookie " + cookie + ", so " + first
-                : "the endpoint named in the cookie " + cookie + "; if it is unavailable, " + first;
+                : "the endpoint named in the cookie " + cookie + "; if that endpoint is unavailable, " + first;
     }
 }

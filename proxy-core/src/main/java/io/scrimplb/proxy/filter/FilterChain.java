@@ -182,7 +182,8 @@ public final class FilterChain {
                     "a child load balancer has not reported all of its rewrites, so individual paths"
                             + " cannot be protected here. If the child runs an older version, upgrade it."
                             + " Otherwise, the child rewrites more than " + ChildRewrites.MAX_PREFIXES
-                            + " prefixes, or very long ones: protect the paths on the child, or split the application");
+                            + " prefixes, or the prefixes are too long. In that case, protect the paths on the child,"
+                            + " or split the application");
         }
         checkSize(ordered, rewrites.size());
         List<RequestFilter> filters = new ArrayList<>(specs.size());

@@ -52,7 +52,7 @@ final class HeadersFilter implements RequestFilter {
         spec.set().forEach((name, value) -> edits.add(change(name, value, true)));
         spec.add().forEach((name, value) -> edits.add(change(name, value, false)));
         if (edits.stream().mapToInt(change -> change.edit.line().length).sum() > MAX_BYTES) {
-            throw new IllegalArgumentException("the headers to write are longer than 4 KiB");
+            throw new IllegalArgumentException("the headers that this filter writes are longer than 4 KiB");
         }
         return List.copyOf(edits);
     }

@@ -15,7 +15,7 @@ public record LogFilter(boolean failures, int percent) implements RequestFilter 
     @Override
     public void validate() {
         if (percent < 0 || percent > 100) {
-            throw new IllegalArgumentException("the share of requests for the access log must be between 0% and 100%");
+            throw new IllegalArgumentException("the percentage of requests to log must be between 0% and 100%");
         }
     }
 

@@ -188,7 +188,7 @@ public final class RequestTranslator {
                             && pseudo[PseudoHeader.AUTHORITY] != ABSENT
                             && isTarget(in, pseudo[PseudoHeader.AUTHORITY])
                     ? null
-                    : "a CONNECT with a :scheme or :path, or without an :authority";
+                    : "a CONNECT request that has ':scheme' or ':path', or lacks ':authority'";
         }
         if (extended && !connect) {
             return "a :protocol without CONNECT";

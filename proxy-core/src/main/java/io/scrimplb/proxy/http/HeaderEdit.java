@@ -54,11 +54,12 @@ public final class HeaderEdit {
         }
         if (name.indexOf('*') >= 0 || "-+^~$%".indexOf(name.charAt(0)) >= 0 || name.indexOf('|') >= 0) {
             throw new IllegalArgumentException(
-                    name + " would be taken literally; write the full name of each header in 'set', 'add' or 'remove'");
+                    name
+                            + " would be taken literally, because patterns and operators are not supported; write the full name of each header in 'set', 'add' or 'remove'");
         }
         if (!HeaderField.isEditable(kind(name))) {
-            throw new IllegalArgumentException(
-                    "the proxy writes the header " + name + " itself where it is needed; leave it out");
+            throw new IllegalArgumentException("the proxy writes the header " + name
+                    + " automatically; remove this header from the configuration");
         }
     }
 

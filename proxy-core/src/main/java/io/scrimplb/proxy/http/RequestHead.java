@@ -30,7 +30,8 @@ public final class RequestHead {
     private static final LocalReply BAD_TARGET = LocalReply.badRequest("the request target is not valid");
     private static final LocalReply BAD_HOST = LocalReply.badRequest("the Host header is not valid");
     private static final LocalReply NO_HOST = LocalReply.badRequest("the request needs exactly one Host header");
-    private static final LocalReply HOST_DISAGREES = LocalReply.badRequest("the target and the Host header disagree");
+    private static final LocalReply HOST_DISAGREES =
+            LocalReply.badRequest("the host in the request target does not match the Host header");
     private static final LocalReply BAD_FRAMING =
             LocalReply.badRequest("Transfer-Encoding together with Content-Length, or before HTTP/1.1");
 

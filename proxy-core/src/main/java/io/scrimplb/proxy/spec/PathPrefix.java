@@ -39,7 +39,7 @@ public final class PathPrefix {
             return "does not start with a slash";
         }
         return NOT_NORMAL.matcher(path).find()
-                ? "contains //, a dot segment, %, ?, #, ; or a backslash, so it would never match"
+                ? "would never match, because it contains a dot segment, a backslash, '//', '%', '?', '#' or ';'"
                 : null;
     }
 

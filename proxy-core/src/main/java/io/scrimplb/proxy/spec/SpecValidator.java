@@ -273,7 +273,7 @@ public final class SpecValidator {
             return "there is no upstream with that name";
         }
         if (!isHost(route.host())) {
-            return "the host is not a name, *.name or *";
+            return "the host must have the form 'example.com', '*.example.com' or '*'";
         }
         return route.pathPrefixes().isEmpty() ? "it has no path" : null;
     }

@@ -85,7 +85,7 @@ public final class CompiledTls {
                 alpn(alpn, byHost, found);
             } else if (challenge instanceof ChallengeSpec.Http http) {
                 String fault = !TOKEN.matcher(http.token()).matches()
-                        ? "the token may only contain letters, digits, - and _"
+                        ? "the token may only contain letters, digits, '-' and '_'"
                         : tokens.putIfAbsent(http.token(), http.content()) != null
                                 ? "the token occurs twice; the first one is used"
                                 : null;
@@ -102,7 +102,7 @@ public final class CompiledTls {
     private void alpn(ChallengeSpec.TlsAlpn challenge, Map<String, ServerCertificate> byHost, List<SpecProblem> found) {
         String host = challenge.host();
         String fault = byHost.containsKey(host)
-                ? "this host has another challenge; the first one is used"
+                ? "this host has more than one challenge; the first one is used"
                 : CertificateValidator.challengeFault(host);
         if (fault != null) {
             found.add(new SpecProblem(SpecProblem.Kind.TLS_CHALLENGE, host, fault));

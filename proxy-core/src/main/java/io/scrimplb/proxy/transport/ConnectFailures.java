@@ -13,7 +13,7 @@ public final class ConnectFailures {
         private static final long serialVersionUID = 1L;
 
         AdminAddressException() {
-            super("connection refused, because it is an admin address");
+            super("connection refused, because the target is an admin address");
         }
     }
 

@@ -347,7 +347,7 @@ public final class ListeningSockets implements BoundPort {
             sockets.forEach(socket -> socket.channel().config().setOption(device, Integer.MAX_VALUE));
             return true;
         } catch (ChannelException e) {
-            log.debug("new connections cannot be refused before the port closes: {}", reason(e));
+            log.debug("could not block new connections before closing the port: {}", reason(e));
             return false;
         }
     }

@@ -383,8 +383,8 @@ public final class MemoryLedger {
         throttled.add(ClientAddresses.clientKey(channel), nowNanos);
         if (mayLog(nowNanos)) {
             log.warn(
-                    "{} has too many stalled transfers: closing some of its connections. If it is a proxy"
-                            + " for many clients, add it to trusted-proxies",
+                    "{} has too many stalled transfers: closing some of its connections. If that address is a"
+                            + " proxy for many clients, add it to trusted-proxies",
                     ClientAddresses.of(channel).clientText());
         }
         discardOnClose(holder);

@@ -276,7 +276,8 @@ class PassthroughTest {
         assertThat(proxy.startWith(spec.build()))
                 .extracting(problem -> problem.object() + ": " + problem.message())
                 .containsExactlyInAnyOrder(
-                        "passthrough of bad_host! at web to app: the host is not a name, *.name or *",
+                        "passthrough of bad_host! at web to app: the host must have the form 'example.com',"
+                                + " '*.example.com' or '*'",
                         "passthrough of b.test at web to nobody: there is no upstream with that name",
                         "passthrough of *.test at web to app: the same host already has a passthrough");
         assertThat(reached("a.test")).isEqualTo("app");

@@ -52,7 +52,8 @@ final class ResponseFaultTest {
 
         assertThat(faults())
                 .containsExactly("rejected a response from app at " + address(endpoint)
-                        + ", which is not valid HTTP: a header line without a valid name: \"X-\\x01A\\\"\\r\\n\";"
+                        + " because the response is not valid HTTP: a header line without a valid name:"
+                        + " \"X-\\x01A\\\"\\r\\n\";"
                         + " fix the application");
     }
 

@@ -104,9 +104,11 @@ class RequestTranslatorTest {
                 "a pseudo-header field after a regular one | :method: GET; :scheme: http; x: y; :path: /",
                 "a field name in upper case | :Method: GET; :scheme: http; :path: /",
                 "a :protocol without CONNECT | :method: GET; :protocol: websocket; :scheme: http; :authority: a; :path: /",
-                "a CONNECT with a :scheme or :path, or without an :authority | :method: CONNECT; :authority: a:1; :path: /",
-                "a CONNECT with a :scheme or :path, or without an :authority | :method: CONNECT; :authority: a:1; :scheme: http",
-                "a CONNECT with a :scheme or :path, or without an :authority | :method: CONNECT; host: a",
+                "a CONNECT request that has ':scheme' or ':path', or lacks ':authority' | :method:"
+                        + " CONNECT; :authority: a:1; :path: /",
+                "a CONNECT request that has ':scheme' or ':path', or lacks ':authority' | :method:"
+                        + " CONNECT; :authority: a:1; :scheme: http",
+                "a CONNECT request that has ':scheme' or ':path', or lacks ':authority' | :method: CONNECT; host: a",
                 "a :path that does not begin with a slash | :method: GET; :scheme: http; :authority: a; :path: http://b/",
                 "a :path that does not begin with a slash | :method: GET; :scheme: http; :authority: a; :path: *",
                 "a :path that does not begin with a slash | :method: GET; :scheme: http; :authority: a; :path: x",

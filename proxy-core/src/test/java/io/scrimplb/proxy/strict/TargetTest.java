@@ -12,7 +12,7 @@ class TargetTest {
 
     private static final String BAD_TARGET = "the request target is not valid";
     private static final String BAD_LINE = "the request line is not valid";
-    private static final String DISAGREES = "the target and the Host header disagree";
+    private static final String DISAGREES = "the host in the request target does not match the Host header";
 
     private static Case refused(String name, String source, String requestLine, String reason) {
         return Case.refused(name, source, Wire.head(requestLine, "Host: a.test"), reason);

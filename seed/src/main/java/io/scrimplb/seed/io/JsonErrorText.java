@@ -29,7 +29,7 @@ public final class JsonErrorText {
                     "expected '$2' to close the bracket at $3:$4, but found '$1'"),
             new Translation("Unexpected close marker '(.)'.*", "there is no opening bracket for '$1'"),
             // Do not quote the offending word, because it may be a secret.
-            new Translation("Unrecognized token.*", "a word has no quotes; put strings in double quotes"),
+            new Translation("Unrecognized token.*", "found an unquoted word; put strings in double quotes"),
             new Translation("Non-standard token '(.*?)'.*", "'$1' is not a valid number"),
             new Translation(
                     "Illegal unquoted character.*", "a string contains a line break or another control character"),

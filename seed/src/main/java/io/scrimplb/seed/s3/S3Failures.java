@@ -36,7 +36,8 @@ final class S3Failures {
         }
         return switch (code) {
             case "SignatureDoesNotMatch" -> "the secret key from " + credentialsFrom + " is wrong";
-            case "InvalidAccessKeyId" -> "the access key from " + credentialsFrom + " is unknown to the store";
+            case "InvalidAccessKeyId" ->
+                "the access key from " + credentialsFrom + " is not recognized by the storage service";
             case "ExpiredToken", "InvalidToken", "TokenRefreshRequired" ->
                 "the session token from " + credentialsFrom + " is invalid or has expired";
             case "RequestTimeTooSkewed" -> "the clock of this machine is wrong; synchronise it";

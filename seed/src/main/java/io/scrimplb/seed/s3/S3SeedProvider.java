@@ -106,7 +106,9 @@ public final class S3SeedProvider implements SeedProvider, SeedStore {
             BoundedHttpClient.Reply plain = put(body, new SeedVersion.Untagged(), as);
             if (plain.status() / 100 == 2) {
                 conditional = false;
-                log.warn("the store of {} does not support conditional writes, so the last writer wins", where);
+                log.warn(
+                        "the store of {} does not support conditional writes, so simultaneous updates may overwrite each other",
+                        where);
             }
             reply = plain;
         }

@@ -142,7 +142,8 @@ final class S3SeedProviderTest {
     void anUnknownKeyAndAMissingBucketAreReported() throws Exception {
         AwsCredentials unknown = AwsCredentials.lasting("NOBODY", "x", Optional.empty(), "profile p");
         assertThatThrownBy(() -> at(server.url(), "seeds-bucket", "k", unknown).seeds())
-                .hasMessageContaining("InvalidAccessKeyId: the access key from profile p is unknown to the store");
+                .hasMessageContaining(
+                        "InvalidAccessKeyId: the access key from profile p is not recognized by the storage service");
         assertThatThrownBy(() -> at(server.url(), "other-bucket", "k", right()).seeds())
                 .hasMessageContaining("404 NoSuchBucket: create the bucket");
         assertThatThrownBy(() -> at(server.url(), "seeds-bucket", "k", null).seeds())

@@ -245,7 +245,7 @@ class FilesIT {
         site.embeddedBackend("thief", portOf(balancer.admin(), "web"), "thief.test", port);
         balancer.process()
                 .awaitLog(
-                        line -> line.contains("thief") && line.contains("one of its directories or sockets"),
+                        line -> line.contains("thief") && line.contains("to serve a directory or socket"),
                         "the refusal");
 
         ResidentMemory memory =

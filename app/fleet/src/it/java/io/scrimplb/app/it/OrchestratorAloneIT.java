@@ -66,7 +66,7 @@ class OrchestratorAloneIT {
                         "other.test:" + https + ": The certificate is for other names")
                 .doesNotContain("good.test");
 
-        orchestrator.awaitLog("the machine count is 1, and min is 2");
+        orchestrator.awaitLog("the machine count is 1, and 'min' is 2");
         Waiting.until("the metrics show the decision", () -> {
             String metrics = admin.get("/metrics").body();
             return metrics.contains("scrimp_orchestrator_master 1")

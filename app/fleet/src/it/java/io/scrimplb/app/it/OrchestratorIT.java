@@ -70,7 +70,7 @@ class OrchestratorIT {
                 .POST(HttpRequest.BodyPublishers.noBody())
                 .build();
         assertThat(Operator.send(forget).statusCode()).isEqualTo(202);
-        orchestrator.awaitLog("the machine count is 0, and min is 1");
+        orchestrator.awaitLog("the machine count is 0, and 'min' is 1");
         orchestrator.awaitLog("load is 90, above 70");
         orchestrator.awaitLog("but max is reached");
         Waiting.routed(listen, "shop.test", "newer");

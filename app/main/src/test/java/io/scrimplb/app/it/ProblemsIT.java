@@ -363,7 +363,7 @@ class ProblemsIT {
         fault(
                 "an application answers with errors",
                 "Requests to flaky fail",
-                "Check its log",
+                "Check the application's log",
                 () -> sick = true,
                 () -> sick = false);
 
@@ -371,7 +371,7 @@ class ProblemsIT {
         fault(
                 "the last endpoint is drained",
                 "drained is down",
-                "Put it back into service",
+                "Put the endpoint back into service",
                 () -> send(
                         "PUT",
                         "/api/v1/config/applications/drained",

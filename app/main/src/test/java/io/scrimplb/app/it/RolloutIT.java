@@ -217,7 +217,7 @@ class RolloutIT {
         announce(balancer, "1.0.1", slow, patient);
         announce(balancer, "1.0.2", failing, patient);
         assertThat(send("GET", balancer.admin(), "applications/catalog", ""))
-                .contains("too few requests to evaluate it");
+                .contains("too few requests for a comparison");
 
         Waiting.until("it is rolled back", () -> !answers(balancer, 500, "").contains("2"));
 

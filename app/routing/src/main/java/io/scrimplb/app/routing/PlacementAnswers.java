@@ -28,7 +28,7 @@ public final class PlacementAnswers implements MembershipEvents {
     private static final int MAX_WAITING = 32;
 
     private static final String FAILED =
-            "the paths were not reopened, because of a bug; please report the error in the log of the load balancer";
+            "the paths were not reopened, because of a bug; please report the error shown in the load balancer's log";
 
     private final Set<String> waiting = ConcurrentHashMap.newKeySet();
     private final ControlLoop control;

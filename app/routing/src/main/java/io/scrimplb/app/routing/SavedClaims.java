@@ -20,8 +20,7 @@ public final class SavedClaims implements Feature {
 
     public SavedClaims(Registry registry, SavedStates files) {
         this.registry = registry;
-        this.file = files.file(
-                "claims.tsv", "after a restart, a route that two applications claim may go to the other application");
+        this.file = files.file("claims.tsv", "after a restart, a route may change owner if two applications claim it");
     }
 
     @Override

@@ -133,7 +133,7 @@ public final class StaticBackends implements AutoCloseable {
         var unused = worker.submit(() -> true).whenComplete((done, closed) -> looked.countDown());
         try {
             if (!looked.await(WAIT_SECONDS, TimeUnit.SECONDS)) {
-                log.warn("static-backends: the name servers are slow; their answers are used when they arrive");
+                log.warn("static-backends: the name servers are slow; host names will be resolved in the background");
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

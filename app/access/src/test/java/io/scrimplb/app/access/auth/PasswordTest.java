@@ -270,7 +270,7 @@ final class PasswordTest {
             assertThat(filters == null || filters.admits(InetAddress.getLoopbackAddress(), "shop.test"))
                     .isEqualTo(upstream.name().equals("db"));
         });
-        assertThat(site.problems()).anyMatch(line -> line.contains("cannot inspect the connections"));
+        assertThat(site.problems()).anyMatch(line -> line.contains("cannot inspect this application's traffic"));
     }
 
     @Test

@@ -117,8 +117,8 @@ public final class OrchestratorSchema implements ConfigSection {
             time(
                     "drain-time",
                     "1m",
-                    "How long a machine is drained before it is stopped, and how long it is then given to"
-                            + " shut down. This time should exceed both the DNS TTL and timeouts.drain."),
+                    "How long a machine is drained before it is stopped. The machine then has the same amount"
+                            + " of time to shut down. The value should exceed both the DNS TTL and timeouts.drain."),
             time(
                     "lost-after",
                     "10m",
@@ -129,7 +129,7 @@ public final class OrchestratorSchema implements ConfigSection {
     private static final Key<List<String>> DOMAINS = Key.of(
             "domains",
             new ListType<>("domains", NetworkTypes.DOMAIN),
-            "Domains that the join token of a new backend allows. Default: any.");
+            "Domains that a new backend may claim with its join token. Default: any.");
     private static final Key<List<Values>> APPLICATIONS = Key.of(
             "applications",
             new ListType<>("applications", group(NAME, DOMAINS)),

@@ -34,22 +34,22 @@ public final class ParentsSchema implements ConfigSection {
     static final Key<JoinToken> JOIN_TOKEN = Key.of(
                     "join-token",
                     SecretChecks.JOIN_TOKEN,
-                    "Lets this load balancer join the parents' cluster, and limits what it may offer"
-                            + " there. Create a token with 'scrimp token create' on a parent.")
+                    "Token for joining the parents' cluster. The token limits what this load balancer may"
+                            + " offer to the parents. Create a token with 'scrimp token create' on a parent.")
             .masked();
     static final Key<String> CLUSTER_SECRET = Key.of(
                     "cluster-secret",
                     SecretChecks.SECRET,
-                    "Secret of the parents' cluster, instead of join-token. It grants full access to that"
-                            + " cluster.")
+                    "Secret of the parents' cluster, as an alternative to 'join-token'. The secret grants"
+                            + " full access to that" + " cluster.")
             .masked();
     static final Key<String> CLUSTER_NAME = Key.of("cluster-name", ScalarTypes.NAME, "Name of the parents' cluster.")
             .defaultsTo("scrimp");
     static final Key<InetAddress> BIND_ADDRESS = Key.of(
             "bind-address",
             NetworkTypes.ADDRESS,
-            "Like the top-level bind-address, but for the parents' cluster. If it is set, the ports that"
-                    + " parents connect to are also bound to this address.");
+            "Local address used for the parents' cluster, like the top-level 'bind-address'. If set,"
+                    + " it also applies to the ports that receive requests from the parents.");
     static final Key<Integer> PORT = Key.of(
                     "port",
                     NetworkTypes.BIND_PORT,
@@ -59,7 +59,8 @@ public final class ParentsSchema implements ConfigSection {
     static final Key<InetAddress> ADVERTISE_ADDRESS = Key.of(
             "advertise-address",
             NetworkTypes.ADDRESS,
-            "Address at which the parents reach this load balancer. Default: as for a backend.");
+            "Address at which the parents reach this load balancer. By default, it is chosen in the"
+                    + " same way as a backend's 'advertise-address'.");
     static final Key<PortRange> PORTS = Key.of(
                     "ports",
                     NetworkTypes.PORT_RANGE,
@@ -68,15 +69,15 @@ public final class ParentsSchema implements ConfigSection {
     static final Key<List<AddressRange>> SOURCE_ADDRESSES = Key.of(
             "source-addresses",
             new ListType<>("networks", NetworkTypes.NETWORK),
-            "Networks from which the parents connect, if these differ from their cluster addresses. Any"
-                    + " host in these networks can claim any client address.");
+            "Networks from which the parents connect, if they do not use their cluster addresses."
+                    + " Every host in these networks is trusted to report the client's address.");
 
     static final Key<TunnelMode> TUNNEL = Key.of(
             "tunnel",
             ScalarTypes.choice("mode", TunnelMode.class),
-            "Whether requests from the parents arrive through an encrypted tunnel that this load balancer"
-                    + " opens, as with a backend's tunnel setting. Requires join-token or cluster-secret. Default:"
-                    + " 'auto' with a join-token, otherwise 'off'.");
+            "Whether this load balancer opens an encrypted tunnel to receive requests from the"
+                    + " parents. Works like a backend's 'tunnel' setting. Requires join-token or cluster-secret."
+                    + " Default:" + " 'auto' with a join-token, otherwise 'off'.");
 
     static final Key<Values> PARENTS = Key.of(
             "parents",
@@ -108,9 +109,9 @@ public final class ParentsSchema implements ConfigSection {
             problems.add(
                     parents,
                     PROVIDER,
-                    "'dummy' stores no addresses, so this load balancer finds no parents; use 'manual'"
-                            + " and write the parents' addresses in provider-config, or use the provider that the"
-                            + " parents use: file, s3, http or dns");
+                    "'dummy' stores no addresses, so this load balancer finds no parents; use 'manual' and"
+                            + " list their addresses in provider-config, or use the same provider as the parents"
+                            + " ('file', 's3', 'http' or 'dns')");
         }
         new SecretChecks(problems).checkStrength(root, parents, CLUSTER_SECRET);
         if (parents.has(CLUSTER_SECRET) && parents.has(JOIN_TOKEN)) {

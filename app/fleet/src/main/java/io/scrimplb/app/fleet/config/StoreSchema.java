@@ -20,11 +20,11 @@ public final class StoreSchema implements ConfigSection {
             "url",
             ScalarTypes.TEXT,
             "JDBC URL of the database, such as jdbc:postgresql://db1,db2/scrimp?sslmode=verify-full. If"
-                    + " several hosts are listed, the primary is used. Required for postgresql.");
+                    + " several hosts are listed, the primary is used. Required if 'type' is 'postgresql'.");
     static final Key<Duration> PROBE_INTERVAL = Key.of(
                     "probe-interval",
                     ScalarTypes.duration(Duration.ofMillis(100), Duration.ofHours(1)),
-                    "How often the load balancer tests whether notifications from the database arrive.")
+                    "How often the load balancer checks that it still receives database notifications.")
             .defaultsTo("15s");
     static final Key<Duration> PULL_INTERVAL = Key.of(
                     "pull-interval",

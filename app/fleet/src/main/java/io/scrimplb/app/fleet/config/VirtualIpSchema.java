@@ -54,7 +54,8 @@ public final class VirtualIpSchema implements ConfigSection {
     static final Key<Values> VIRTUAL_IP = Key.of(
             "virtual-ip",
             ObjectType.optional(ADDRESS, INTERFACE, HOOK, PRIORITY),
-            "An address that moves to another load balancer if its holder fails. Changing it requires a" + " restart.");
+            "An IP address that fails over from one load balancer to another. Changing this section requires a"
+                    + " restart.");
 
     @Override
     public Key<Values> key() {
@@ -67,7 +68,8 @@ public final class VirtualIpSchema implements ConfigSection {
             problems.add(values, ADDRESS, "is empty; write an address such as 198.51.100.10/24");
         }
         if (!values.has(INTERFACE) && !values.has(HOOK)) {
-            problems.add(values, INTERFACE, "is required unless 'hook' is set; 'ip address' lists the interfaces");
+            problems.add(
+                    values, INTERFACE, "is required unless 'hook' is set; run 'ip address' to list the interfaces");
         }
     }
 

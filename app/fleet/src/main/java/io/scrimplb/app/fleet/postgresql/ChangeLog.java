@@ -78,7 +78,7 @@ final class ChangeLog {
             if (!continues && end.serial() > 0) {
                 LOG.warn(
                         "the database no longer has change {}, probably because of a failover, a restore"
-                                + " or 'scrimp store prune'; all its documents were read again",
+                                + " or 'scrimp store prune'; all documents were reloaded",
                         known.serial());
             }
         }

@@ -79,7 +79,9 @@ final class LastGoodCopy {
         } catch (IOException e) {
             LOG.error("the last good copy {} cannot be read: {}", file(), IoErrorText.text(e));
         } catch (IllegalArgumentException e) {
-            LOG.error("the last good copy {} is damaged; it is replaced when the documents arrive", file());
+            LOG.error(
+                    "the last good copy {} is damaged; it will be rewritten once the documents have been loaded",
+                    file());
         }
         return written;
     }

@@ -323,7 +323,7 @@ final class PeerExchange {
                 running.after = entry.serial();
             }
         } catch (IllegalArgumentException e) {
-            LOG.debug("the documents of load balancer {} are not used: {}", from, e.getMessage());
+            LOG.debug("ignoring the documents from load balancer {}: {}", from, e.getMessage());
             return false;
         }
         if (page.more()) {

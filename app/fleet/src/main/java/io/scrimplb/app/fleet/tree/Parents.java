@@ -160,7 +160,7 @@ public final class Parents implements Feature {
         this.proxy = proxy;
         this.registry = registry;
         this.fallback = fallback;
-        this.file = files.file("parents.txt", "after a restart, the parents have to learn new ports");
+        this.file = files.file("parents.txt", "after a restart, the ports that the parents connect to may change");
         this.state = state;
         this.own = own;
         this.listenAddress = listenAddress;

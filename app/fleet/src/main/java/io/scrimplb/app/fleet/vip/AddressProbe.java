@@ -84,7 +84,10 @@ final class AddressProbe {
         } catch (IOException e) {
             // The probe could not be run. Assume that the virtual IP is free, because having it on two hosts is better
             // than having it on none.
-            log.warn("cannot find out whether another host has {}: {}", address.getHostAddress(), e.getMessage());
+            log.warn(
+                    "cannot check whether another host is using the address {}: {}",
+                    address.getHostAddress(),
+                    e.getMessage());
             return false;
         }
     }

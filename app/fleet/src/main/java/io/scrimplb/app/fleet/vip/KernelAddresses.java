@@ -113,8 +113,8 @@ final class KernelAddresses {
             }
         } catch (IOException e) {
             throw new IOException(
-                    "an IPv6 address cannot be announced; check the name of the interface, and set net/ipv6/conf/"
-                            + scope + "/" + key + "=" + value + " with sysctl",
+                    "an IPv6 address cannot be announced; check the interface name, and set net/ipv6/conf/" + scope
+                            + "/" + key + "=" + value + " with sysctl",
                     e);
         }
     }

@@ -195,7 +195,7 @@ public final class VirtualIp implements Feature {
                 election.inherit(last.use(), System.nanoTime());
                 inheriting = true;
                 holds = true;
-                log.info("keeping the virtual IP {} held by the previous process", name);
+                log.info("keeping the virtual IP {}, which the previous process held", name);
             });
         } catch (IOException e) {
             log.warn("{} cannot be read, so the virtual IP may move: {}", handoverFile.path(), IoErrorText.text(e));

@@ -140,7 +140,8 @@ record BackupCommands(CommandContext context) {
                 if (!dryRun.getAsBoolean()) {
                     context.out()
                             .println(
-                                    "Start the load balancer or backend now. If you ran 'scrimp revoke' after the backup was made, run it again.");
+                                    "Start the load balancer or backend now. Then repeat any 'scrimp revoke' commands that"
+                                            + " you ran after the backup was made.");
                 }
                 return ExitCode.OK;
             } catch (IOException e) {
@@ -153,7 +154,7 @@ record BackupCommands(CommandContext context) {
         Optional<Path> used = restoration.inUse();
         if (used.isPresent()) {
             throw new CommandFailure("a process is using " + used.get()
-                    + "; stop it first (for the package, run 'systemctl stop scrimplb scrimplb-backend')");
+                    + "; stop it first (if you installed the package, run 'systemctl stop scrimplb scrimplb-backend')");
         }
         return restoration.run();
     }

@@ -68,7 +68,7 @@ record ConfigCommands(CommandContext context) {
     CommandSpec show() {
         CommandSpec spec = CommandSpecs.create(
                 "show",
-                "Prints every setting with its value and where the value comes from: a flag, the environment,"
+                "Prints the value of every setting, along with its source: a flag, the environment,"
                         + " the file or the default. Secrets are masked.",
                 "",
                 "Example:  SCRIMP_PORT=9990 scrimp config show -c scrimp.json");
@@ -103,7 +103,7 @@ record ConfigCommands(CommandContext context) {
     CommandSpec schema() {
         CommandSpec spec = CommandSpecs.create(
                 "schema",
-                "Prints a JSON Schema that editors can use to complete and document keys.",
+                "Prints a JSON Schema for autocompletion and inline help in editors.",
                 "",
                 "Example:  scrimp config schema --applications > application.schema.json",
                 "",

@@ -41,8 +41,8 @@ record ConfigSetCommand(CommandContext context) {
     CommandSpec spec() {
         CommandSpec spec = CommandSpecs.create(
                 "set",
-                "Saves flags of 'scrimp lb' or 'scrimp backend' in the configuration file.\nThe file keeps its"
-                        + " comments and its other settings, and is changed only if the result is valid.",
+                "Saves flags of 'scrimp lb' or 'scrimp backend' in the configuration file.\nComments and"
+                        + " other settings are preserved. The file is changed only if the result is valid.",
                 "",
                 "Example:  scrimp config set lb --acme me@example.com --docker",
                 "",

@@ -67,7 +67,7 @@ record ExplainCommand(CommandContext context) {
         JsonNode explanation = process.find(target)
                 .orElseThrow(() -> new CommandFailure(process.address()
                         + " is not a load balancer, or runs a different version; run this command on a load"
-                        + " balancer, or specify its address with --admin-address"));
+                        + " balancer, or select a load balancer with --admin-address"));
         ExplainReport report = ProcessApi.bind(explanation, ExplainReport.class);
         if (json) {
             context.out().println(explanation.toPrettyString());

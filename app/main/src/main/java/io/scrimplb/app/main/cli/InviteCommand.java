@@ -58,8 +58,7 @@ record InviteCommand(CommandContext context) {
                         spec,
                         "--host",
                         "HOST[:PORT][,...]",
-                        "Addresses at which the machine reaches the load balancers. Default: the load"
-                                + " balancers' advertised addresses",
+                        "Load balancer addresses that the new machine connects to. Default: the advertised addresses",
                         TokenFlags::hosts));
         BooleanSupplier json = CommandSpecs.flag(spec, "Prints JSON", "--json");
         return CommandSpecs.runs(spec, () -> {

@@ -90,7 +90,7 @@ record JvmOptionsCommand(CommandContext context) {
                 throw new IOException("its path contains a space, which the shell would split");
             }
             if (!Files.isRegularFile(jar)) {
-                throw new IOException("the program does not run from a jar");
+                throw new IOException("Scrimp was not started from a jar file");
             }
             ClassDataArchive archive = ClassDataArchive.of(jar, directory);
             archive.ensure();

@@ -65,10 +65,7 @@ record MemberCommands(CommandContext context) {
 
     CommandSpec tokenList() {
         CommandSpec spec = CommandSpecs.create(
-                "list",
-                "Lists the tokens and sessions, and the invitations that can still be used.",
-                "",
-                "Example:  scrimp token list");
+                "list", "Lists tokens, sessions and pending invitations.", "", "Example:  scrimp token list");
         return listing(spec, CredentialResources.TOKENS, answer -> {
             TextTable table = new TextTable("ID", "NAME", "KIND", "ROLE", "EXPIRES", "LIMITS");
             for (CredentialResources.Token token :
@@ -155,12 +152,11 @@ record MemberCommands(CommandContext context) {
         String late = names(machines, MachineEntry.OLD_SECRET);
         if (!late.isEmpty()) {
             out.println(
-                    "These members do not have it yet, and stay disconnected until they receive it; check their logs: "
-                            + late);
+                    "These members stay disconnected until they receive the new secret (check their logs): " + late);
         }
         String away = names(machines, MachineEntry.AWAY);
         if (!away.isEmpty()) {
-            out.println("These members are absent, and will get it when they return: " + away);
+            out.println("These members are absent, and will get the new secret when they return: " + away);
         }
         int tokens = process.get(CredentialResources.TOKENS, CredentialResources.Tokens.class)
                 .tokens()
@@ -169,8 +165,8 @@ record MemberCommands(CommandContext context) {
             out.println("Tokens and invitations that stay valid: " + tokens + "; 'scrimp token list' shows them.");
         }
         out.println("If the old secret has leaked, revoke any entries above that you do not recognize, and"
-                + " start the absent members. A backend that has only the old secret and is not listed here"
-                + " needs an invitation.");
+                + " start the absent members. Backends that are not listed here need an invitation if they"
+                + " have only the old secret.");
         return late.isEmpty() ? ExitCode.OK : ExitCode.FAILURE;
     }
 

@@ -39,8 +39,8 @@ record RoleCommands(CommandContext context) {
                 .withAcme()
                 .withAdminAddress();
         OptionSpec replace = OptionSpec.builder("--replace")
-                .description("Takes over from the load balancer that runs with the same state-dir, without losing a"
-                        + " connection. If the new process cannot start, the old one keeps running")
+                .description(
+                        "Replaces the load balancer that uses the same state-dir. No connections are lost. If the new process cannot start, the old one keeps running")
                 .build();
         spec.addOption(replace);
         return CommandSpecs.runs(spec, () -> {

@@ -117,7 +117,7 @@ final class ScrimpProgram {
         CommandSpec top = CommandSpecs.group(
                 "scrimp",
                 "A load balancer that routes to applications as soon as they announce themselves.",
-                "a command is missing; begin with lb, backend, add, status or demo",
+                "a command is missing; try 'lb', 'backend', 'add', 'status' or 'demo'",
                 "One machine:  scrimp lb --app blog=3000,blog.example.com --acme me@example.com",
                 "Another one:  scrimp invite      (prints a command to run on that machine)",
                 "Exit codes:   0 success, 1 failure, 2 usage error, 3 invalid configuration, 4 a port"

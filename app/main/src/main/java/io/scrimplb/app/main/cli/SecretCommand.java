@@ -24,8 +24,8 @@ record SecretCommand(CommandContext context) {
         return CommandSpecs.runs(spec, () -> {
             context.out().println(ClusterSecret.generate().reveal());
             context.hint("Give this secret to every member: as cluster-secret in its configuration, as"
-                    + " SCRIMP_CLUSTER_SECRET, or in a file named by SCRIMP_CLUSTER_SECRET_FILE. It is not"
-                    + " stored anywhere else.");
+                    + " SCRIMP_CLUSTER_SECRET, or in a file named by SCRIMP_CLUSTER_SECRET_FILE. This command"
+                    + " does not save the secret.");
             return ExitCode.OK;
         });
     }

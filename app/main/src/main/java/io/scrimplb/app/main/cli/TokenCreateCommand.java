@@ -121,8 +121,8 @@ final class TokenCreateCommand {
                         spec,
                         "--addresses",
                         "ADDRESS[/BITS][,...]",
-                        "Networks in which the applications may run, such as 10.0.0.0/24. The address that the"
-                                + " token's user connects from is always allowed. Default: none",
+                        "Networks in which the applications may run, such as 10.0.0.0/24. The address from which"
+                                + " the token is used is always allowed. Default: none",
                         TokenFlags::addresses));
         return limits;
     }
@@ -155,8 +155,8 @@ final class TokenCreateCommand {
         ClusterSecret secret = ClusterBootstrap.presentSecret(config.config())
                 .orElseThrow(() -> new CommandFailure(
                         ExitCode.CONFIGURATION,
-                        "creating a token requires the cluster secret: run this as the load balancer's"
-                                + " user or with sudo, use -c FILE with its configuration, or set"
+                        "creating a token requires the cluster secret: run this as the load balancer's user or"
+                                + " with sudo. Alternatively, pass the load balancer's configuration with -c FILE, or set"
                                 + " SCRIMP_CLUSTER_SECRET or SCRIMP_CLUSTER_SECRET_FILE"));
         Claims claims = access.isPresent() && access.get() != Access.ANNOUNCE ? Claims.UNLIMITED : claims();
         Instant end = Clock.systemUTC()
@@ -182,7 +182,7 @@ final class TokenCreateCommand {
         warn(claims);
         context.hint((access.isPresent()
                         ? "It is valid until " + end + " at every load balancer of the cluster. HTTP clients send it as"
-                                + " 'Authorization: Bearer TOKEN'. Commands take it from admin-token or"
+                                + " 'Authorization: Bearer TOKEN'. Commands read it from the 'admin-token' setting or"
                                 + " SCRIMP_ADMIN_TOKEN."
                         : "A backend can join with this token until " + end
                                 + ". Give it to the backend as join-token in its configuration, as"
@@ -244,9 +244,8 @@ final class TokenCreateCommand {
                     .println("Warning: without --domains, "
                             + (claims.isOperator()
                                     ? "and without --ports, a backend with this token counts as one of your own"
-                                            + " machines: it can serve any"
-                                            + " application, and the settings stored for that application apply."
-                                    : "the token can claim any domain on its ports that is not already taken.")
+                                            + " machines: it can serve any application, using that application's stored settings."
+                                    : "the token can claim any domain that is still free on the allowed ports.")
                             + " If the token is for someone else, use --domains.");
         }
         claims.addresses().stream()

@@ -161,7 +161,7 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
             String missing = SocketApi.EPOLL.missing();
             if (missing != null || !EPOLL.contains(transport)) {
                 before.abort("the new process does not use epoll");
-                throw failure("only the epoll transport can take over its sockets"
+                throw failure("only the epoll transport can take over the sockets of a running process"
                         + (missing == null ? "; restart it instead" : ", and it cannot be used: " + missing));
             }
             WarmUp.beforeReplacing(config.config().loadBalancer().tls().on());
@@ -251,7 +251,7 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
         int served = next.status().registry().served();
         if (served == 0 && applications > 0) {
             throw failure("the new configuration finds no application, while the running process serves " + applications
-                    + "; if that is intended, restart it instead");
+                    + "; if the load balancer is meant to have no applications, restart it instead");
         }
         if (served < applications) {
             log.warn("serving {} applications; the previous process served {}", served, applications);
@@ -294,7 +294,8 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
         }
         return running.proxy().handover().isSupported()
                 ? Optional.empty()
-                : Optional.of("only the epoll transport can hand over its sockets; restart it instead");
+                : Optional.of(
+                        "only the epoll transport can hand over its sockets; to update the load balancer, restart it instead");
     }
 
     @Override

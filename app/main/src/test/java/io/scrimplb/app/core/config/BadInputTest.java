@@ -42,7 +42,7 @@ class BadInputTest {
                         "{\"load-balancer-config\": {\"filters\": [{\"headers\": {\"request\": {\"set\": {\"Host\":"
                                 + " \"a\"}}}}]}}",
                         "1:72 load-balancer-config.filters[0].headers.request.set.Host: the proxy writes the header"
-                                + " Host itself where it is needed; leave it out"),
+                                + " Host automatically; remove this header from the configuration"),
                 arguments(
                         "{\"backend-config\": {\"applications\": [{\"name\": \"a\", \"application-port\": 1,"
                                 + " \"protocol\": \"tcp\", \"listen-port\": 2, \"rate-limit\": {\"requests\": 1}}]}}",
@@ -51,7 +51,7 @@ class BadInputTest {
                 arguments(
                         "{\"load-balancer-config\": {\"filters\": [{\"headers\": {\"response\": {\"add\": {\"A\": \""
                                 + "x".repeat(4096) + "\"}}}}]}}",
-                        "1:39 load-balancer-config.filters[0]: the headers to write are longer than 4 KiB"),
+                        "1:39 load-balancer-config.filters[0]: the headers that this filter writes are longer than 4 KiB"),
                 arguments(
                         "{\"bind-address\": \"203.0.113.7\", \"provider\": \"dummy\"}",
                         "1:18 bind-address: 203.0.113.7 is a public address, and without a cluster secret anybody"
@@ -141,7 +141,7 @@ class BadInputTest {
                                 + " 127.0.0.1"),
                 arguments(
                         "{\"load-balancer-config\": {\"push-period\": \"5\"}}",
-                        "1:42 load-balancer-config.push-period: must be a duration with a unit such as 500ms, 5s,"
+                        "1:42 load-balancer-config.push-period: must be a duration with a unit, such as 500ms, 5s,"
                                 + " 1m30s or 1h, not \"5\""),
                 arguments(
                         "{\"load-balancer-config\": {\"push-period\": \"10ms\"}}",
@@ -259,7 +259,7 @@ class BadInputTest {
                 arguments("port: 1\nport: 2\n", "2:1 port: duplicate key; it is already set at scrimp.yaml:1:1"),
                 arguments(
                         "load-balancer-config:\n  timeouts:\n    drain: soon\n",
-                        "3:12 load-balancer-config.timeouts.drain: must be a duration with a unit such as 500ms, 5s,"
+                        "3:12 load-balancer-config.timeouts.drain: must be a duration with a unit, such as 500ms, 5s,"
                                 + " 1m30s or 1h, not \"soon\""),
                 arguments(
                         "cluster-name: *other\n",

@@ -159,7 +159,7 @@ class CommandLineTest {
         assertThat(run()).isEqualTo(2);
         assertThat(err.toString().lines())
                 .containsExactly(
-                        "scrimp: a command is missing; begin with lb, backend, add, status or demo",
+                        "scrimp: a command is missing; try 'lb', 'backend', 'add', 'status' or 'demo'",
                         "try 'scrimp --help'");
     }
 

@@ -222,7 +222,7 @@ class RemoveClosedPathsTest {
         running.push(Backend.start(load(config, Role.BACKEND), Optional.empty()));
 
         await().untilAsserted(() ->
-                assertThat(lb.scrimp("status").replaceAll("\\s+", " ")).contains("its container is older"));
+                assertThat(lb.scrimp("status").replaceAll("\\s+", " ")).contains("a newer container protects"));
         assertThat(lb.admin()).isIn(FORBIDDEN, CLOSED);
     }
 
@@ -277,7 +277,7 @@ class RemoveClosedPathsTest {
 
         assertThat(lb.scrimp("remove", "admin"))
                 .startsWith("0 admitted the excluded endpoints of admin")
-                .contains("excluded for having different filters now receive requests")
+                .contains("endpoints with different filters now receive requests")
                 .doesNotContain("removed");
         lb.awaitAdmin(OPEN);
     }

@@ -171,9 +171,9 @@ class SecretCommandsTest {
     void aTokenNeedsASecret() {
         assertThat(run("token", "create")).isEqualTo(3);
         assertThat(err.toString().lines())
-                .containsExactly("scrimp: creating a token requires the cluster secret: run this as the load balancer's"
-                        + " user or with sudo, use -c FILE with its configuration, or set SCRIMP_CLUSTER_SECRET or"
-                        + " SCRIMP_CLUSTER_SECRET_FILE");
+                .containsExactly(
+                        "scrimp: creating a token requires the cluster secret: run this as the load balancer's user or with sudo. Alternatively, pass the load balancer's configuration with -c FILE, or set SCRIMP_CLUSTER_SECRET or"
+                                + " SCRIMP_CLUSTER_SECRET_FILE");
         assertThat(out.toString()).isEmpty();
     }
 
@@ -195,10 +195,11 @@ class SecretCommandsTest {
                 "--ports 9000-8000 | '--ports': the range \"9000-8000\" ends before it starts; write 8000-9000",
                 "--addresses web.example.com | '--addresses': must be an address or a network such as 10.0.0.7 or 10.0.0.0/24, not \"web.example.com\"",
                 "--addresses= | '--addresses': is empty; omit the flag to allow only the address of the backend",
-                "--ttl 1 | '--ttl': must be a duration with a unit such as 500ms, 5s, 1m30s or 1h, not \"1\"",
+                "--ttl 1 | '--ttl': must be a duration with a unit, such as 500ms, 5s, 1m30s or 1h, not \"1\"",
                 "--ttl 0s | '--ttl': must be 1s to 3650d, not 0s",
                 "--ttl 4000d | '--ttl': must be 1s to 3650d, not 4000d",
-                "--ttl forever | '--ttl': must be a duration with a unit such as 500ms, 5s, 1m30s or 1h, not \"forever\""
+                "--ttl forever | '--ttl': must be a duration with a unit, such as 500ms, 5s, 1m30s or 1h,"
+                        + " not \"forever\""
             })
     void anInvalidFlagIsAUsageError(String flags, String message) {
         environment.put("SCRIMP_CLUSTER_SECRET", SECRET.reveal());

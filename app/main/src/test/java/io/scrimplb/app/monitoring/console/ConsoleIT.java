@@ -118,7 +118,7 @@ class ConsoleIT {
         assertThat(problem.at("/causes/0/code").asText()).isEqualTo("last-endpoint-drained");
         assertThat(browser.text("#cause"))
                 .startsWith(problem.at("/causes/0/message").asText())
-                .contains("To fix it: Put it back into service");
+                .contains("To fix it: Put the endpoint back into service");
         browser.picture("broken");
 
         cluster.send("DELETE", "config/applications/gone", "");

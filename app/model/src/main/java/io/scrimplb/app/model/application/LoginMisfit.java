@@ -29,7 +29,7 @@ public record LoginMisfit(String fault, String remedy) {
         if (hasRules && login.kind() instanceof LoginConfig.Forward) {
             return Optional.of(new LoginMisfit(
                     "sets 'emails' or 'groups', which work only with an 'oidc' login",
-                    "set these rules in the service behind " + login.name()));
+                    "restrict access in the authentication service of the login " + login.name()));
         }
         if (!hasRules && login.hasForeignProvider()) {
             return Optional.of(new LoginMisfit(

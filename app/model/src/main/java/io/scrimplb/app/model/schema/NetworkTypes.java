@@ -85,7 +85,7 @@ public final class NetworkTypes {
     public static final ScalarType<String> EXACT_DOMAIN = new ScalarType<>("host name", text -> {
         String name = domain(text);
         if (name.startsWith("*")) {
-            throw new BadValueException("must be a single name without *, not " + QuotedText.quote(text));
+            throw new BadValueException("must be a single name without a wildcard (*), not " + QuotedText.quote(text));
         }
         return name;
     });

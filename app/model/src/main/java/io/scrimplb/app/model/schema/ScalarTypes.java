@@ -186,8 +186,8 @@ public final class ScalarTypes {
         String range = durationText(shortest) + " to " + durationText(longest);
         return new ScalarType<>("duration, " + range, text -> {
             if (!DURATION_PATTERN.matcher(text).matches()) {
-                throw new BadValueException(
-                        "must be a duration with a unit such as 500ms, 5s, 1m30s or 1h, not " + QuotedText.quote(text));
+                throw new BadValueException("must be a duration with a unit, such as 500ms, 5s, 1m30s or 1h, not "
+                        + QuotedText.quote(text));
             }
             Duration total = Duration.ZERO;
             Matcher part = DURATION_PART.matcher(text);

@@ -45,8 +45,9 @@ record AlertMessage(TrackedProblem tracked, Instant began, Optional<Instant> end
     String text() {
         return switch (outcome) {
             case SOLVED -> ended.isPresent() ? title() : tracked.problem().sentence();
-            case MAINTENANCE -> title() + " now. You will get another alert if the problem persists afterwards";
-            case CHANGED -> title() + ". One cause is gone, but 'scrimp status' shows another";
+            case MAINTENANCE ->
+                title() + " now. You will get another alert if the problem persists after the maintenance";
+            case CHANGED -> title() + ". The problem now has a different cause; run 'scrimp status' for details";
             case UNKNOWN ->
                 title() + ". Only " + tracked.problem().reporter()
                         + " can tell whether the problem is solved, but that machine is not connected";

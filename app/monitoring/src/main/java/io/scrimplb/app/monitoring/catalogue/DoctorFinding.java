@@ -47,7 +47,7 @@ public enum DoctorFinding implements ProblemCode {
     PORTS_REACHABLE(passed("ports", "{peer} can reach {ports}.")),
     PORTS_NOT_VERIFIED(unknown(
             "ports",
-            "This machine listens on {ports}. Testing whether a firewall blocks access requires a second load balancer.",
+            "This machine listens on {ports}. Firewalls were not tested, because that requires a second load balancer.",
             "")),
     UDP_PORTS_NOT_VERIFIED(unknown(
             "ports",
@@ -70,14 +70,14 @@ public enum DoctorFinding implements ProblemCode {
     HTTP3_NOT_VERIFIED(unknown(
             "ports",
             "UDP port {port} (HTTP/3) is open here, but no client from the Internet has reached it since" + " startup.",
-            "If this does not change after browsers have visited the site, allow UDP to this port in the"
+            "Visit the site in a browser and check again. If the result is the same, open this UDP port in the"
                     + " firewalls of this machine and its network.")),
     HTTP3_BLOCKED(warning(
             "ports",
             "{peer} cannot reach UDP port {port} (HTTP/3)",
             "The port is open on this machine, but clients may have to fall back to TCP.",
-            "Allow UDP to this port in the firewalls of this machine and its network.")),
-    CLOCKS_AGREE(passed("clock", "The clock agrees with that of {peer}.")),
+            "Open this UDP port in the firewalls of this machine and its network.")),
+    CLOCKS_AGREE(passed("clock", "This machine's clock agrees with the clock on {peer}.")),
     CLOCK_NOT_VERIFIED(unknown("clock", "There is no other load balancer to compare the time with.", "")),
     CLOCKS_DIFFER(error(
             "clock",
@@ -134,9 +134,9 @@ public enum DoctorFinding implements ProblemCode {
                     "There is no application yet",
                     "This backend has nothing to offer.",
                     "Define an application with --app NAME=PORT, under 'applications' in the configuration, or in a file in apps.d.")),
-    APPLICATIONS_LISTENING(passed("applications", "{count} of {total} accept connections.")),
+    APPLICATIONS_LISTENING(passed("applications", "{count} of {total} applications accept connections.")),
     APPLICATIONS_LISTENING_OR_ASLEEP(
-            passed("applications", "{count} of {total} accept connections or start on demand.")),
+            passed("applications", "{count} of {total} applications accept connections or start on demand.")),
     OFFERED_APPLICATIONS_LISTENING(passed("applications", "Connections are accepted by {applications}.")),
     APPLICATION_ASLEEP(passed("applications", "{application} is stopped on purpose and was not checked.")),
     UDP_APPLICATIONS_NOT_VERIFIED(unknown(
@@ -147,14 +147,14 @@ public enum DoctorFinding implements ProblemCode {
             "applications",
             "{applications} cannot be reached",
             "Nothing accepts connections at {address}.",
-            "Start the application, make it listen on that address and not only on 127.0.0.1, or set"
-                    + " advertise-address.")),
+            "Check that the application is running and listens on that address, not just on"
+                    + " 127.0.0.1. If the address is wrong, set advertise-address.")),
     REQUESTS_NORMAL(passed("requests", "No application has a high error rate or is slower than usual.")),
     REQUESTS_SLOW(warning(
             "requests",
             "An application is slower than usual",
             "{measurement}.",
-            "Check its log and the services that it depends on, such as a database.")),
+            "Check the application's log and the services that it depends on, such as a database.")),
     AUTH_ENFORCED(passed(
             "auth",
             "This load balancer found no way to bypass authentication. Run 'scrimp doctor' on the backends to"
@@ -163,17 +163,17 @@ public enum DoctorFinding implements ProblemCode {
             "auth",
             "{application} can be reached without auth",
             "{other} has the same endpoint and does not require authentication.",
-            "Give both applications the same 'auth' filter, or merge them and exempt paths with an"
-                    + " 'unless' condition.")),
+            "Give both applications the same 'auth' filter. Alternatively, merge the applications and"
+                    + " exempt the public paths with an" + " 'unless' condition.")),
     AUTH_PUBLIC_ENDPOINT(warning(
             "auth",
             "{application} can be reached without auth",
-            "It runs at the public address {address}, where clients can bypass the load balancer.",
+            "The application runs at the public address {address}, so clients can bypass the load balancer.",
             "Allow only the load balancers through the application's firewall, or use a tunnel.")),
     AUTH_OPEN_PORT(warning(
             "auth",
             "{application} can be reached without auth",
-            "It listens at port {port} on all addresses of this machine, where clients can bypass the load"
+            "The application listens at port {port} on all addresses of this machine, so clients can bypass the load"
                     + " balancer.",
             "Make the application listen only on the address that the load balancer uses, or close the port in the"
                     + " firewall.")),
@@ -201,7 +201,7 @@ public enum DoctorFinding implements ProblemCode {
             "dns",
             "A domain points elsewhere",
             "DNS does not point to a load balancer for {domains}.",
-            "Point the record to {address}, unless the current address belongs to a proxy that you use.")),
+            "Point the record to {address}. Ignore this if the record intentionally points to a proxy.")),
     DNS_NOT_VERIFIED(unknown(
             "dns",
             "DNS cannot be verified for {domains}, because the load balancers know only their private" + " addresses.",

@@ -26,7 +26,7 @@ public enum MonitoringProblem implements ProblemCode {
     TOO_MANY_ALERTS(warning(
             "alerts",
             "{group} has too many problems to send a separate alert for each",
-            "Further problems of this kind share this alert.",
+            "This alert covers all further problems of this kind.",
             "Run 'scrimp status' to list them.")),
     BALANCER_STATUS_MISSING(warning(
                     "load balancer",

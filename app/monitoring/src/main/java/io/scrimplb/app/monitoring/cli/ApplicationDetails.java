@@ -83,7 +83,7 @@ final class ApplicationDetails {
     private String sentence() {
         return view.isBackend()
                 ? "This backend offers " + StatusSummary.nameAtBackend(application)
-                        + ". Run this command on a load balancer to see its traffic and its other endpoints."
+                        + ". Run this command on a load balancer to see the application's traffic and other endpoints."
                 : StatusSummary.trouble(view, List.of(application))
                         .orElse(application.name() + ": " + StatusSummary.state(view, application));
     }

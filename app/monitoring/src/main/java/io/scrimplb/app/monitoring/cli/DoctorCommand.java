@@ -41,8 +41,8 @@ public record DoctorCommand(CommandContext context) {
     public CommandSpec spec() {
         CommandSpec spec = CommandSpecs.create(
                 "doctor",
-                "Diagnoses problems and suggests how to fix them.\nChecks the load balancer or backend on"
-                        + " this machine and its environment: ports, firewalls, seeds, DNS, certificates,"
+                "Diagnoses problems and suggests how to fix them.\nChecks the local load balancer or"
+                        + " backend, including ports, firewalls, seeds, DNS, certificates,"
                         + " applications, clocks and limits. If no process is running, checks whether one could"
                         + " start.",
                 "",

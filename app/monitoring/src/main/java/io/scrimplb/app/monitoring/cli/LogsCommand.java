@@ -136,7 +136,8 @@ public final class LogsCommand {
         warn(
                 unanswered.isEmpty()
                         ? ""
-                        : "requests handled by " + unanswered.get(0) + " are missing, because it is not responding");
+                        : "requests handled by " + unanswered.get(0)
+                                + " are missing, because that load balancer is not responding");
         List<RequestEntry> fresh = new ArrayList<>();
         for (RequestEntry request : answer.log()) {
             // Skip requests that were already printed. The key includes the time, because a load balancer reuses serial

@@ -39,8 +39,8 @@ public record TopCommand(CommandContext context) {
     private int show(StatusReader reader) throws InterruptedException {
         TopTable table = new TopTable();
         if (reader.ofBackend()) {
-            throw new CommandFailure("a backend has no traffic statistics; run this on a load balancer, or specify its"
-                    + " address with --admin-address");
+            throw new CommandFailure(
+                    "a backend has no traffic statistics; run this on a load balancer, or select a load balancer with --admin-address");
         }
         JsonNode response = reader.readTraffic();
         if (context.interactive().getAsBoolean()) {

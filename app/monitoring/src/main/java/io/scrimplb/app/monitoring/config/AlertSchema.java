@@ -38,7 +38,7 @@ public final class AlertSchema implements ConfigSection {
                                             + " avoid alerts when your applications restart.")
                             .defaultsTo("5s")),
             "Notifies webhooks when an application loses its last endpoint, a certificate is not renewed"
-                    + " or a load balancer is lost. Should be the same on all load balancers.");
+                    + " or a load balancer is lost. Use the same settings on all load balancers.");
 
     @Override
     public Key<Values> key() {

@@ -189,7 +189,9 @@ final class TrafficCollector implements MultiCollector {
 
     private static void collectListeners(Collection<ListenerCounters> all, MetricSnapshots.Builder snapshots) {
         MetricFamily connections = new MetricFamily(
-                MetricNames.CONNECTIONS, "Open client connections, or the flows of a UDP port.", "listener");
+                MetricNames.CONNECTIONS,
+                "Number of open client connections. For a UDP port, the number of flows.",
+                "listener");
         MetricFamily bytes = new MetricFamily(
                 MetricNames.BYTES,
                 "Bytes received from clients (in) and sent to clients (out).",

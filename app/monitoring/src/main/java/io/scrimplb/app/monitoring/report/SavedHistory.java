@@ -152,7 +152,7 @@ public final class SavedHistory {
                 remainders.write(Long.toHexString(ThreadLocalRandom.current().nextLong()) + REMAINDER, text);
             } catch (IOException e) {
                 log.warn(
-                        "this process's most recent requests will be missing from the history, because {}"
+                        "the most recent requests will be missing from the history, because {}"
                                 + " cannot be written: {}",
                         remainders.path(),
                         IoErrorText.text(e));

@@ -138,8 +138,8 @@ public final class AnnouncementResources {
                     403,
                     "this token does not allow the address " + address.getHostAddress() + "; this request comes from "
                             + client.getHostAddress()
-                            + ": announce from the server itself, or use a token that allows its address"
-                            + " (--addresses)");
+                            + ". Send the request from the announced address, or allow that address with 'scrimp token"
+                            + " create --addresses'");
         }
     }
 
@@ -167,7 +167,7 @@ public final class AnnouncementResources {
                         + (others.isEmpty()
                                 ? ""
                                 : "; it was announced at " + String.join(", ", others)
-                                        + ": select the address with ?address="));
+                                        + "; select the address with the query parameter ?address="));
     }
 
     private Reply all(AdminRequest request) throws IOException {

@@ -391,7 +391,7 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
     private Optional<String> whyNotApplied() {
         return applied()
                 .handle((done, failure) -> Optional.ofNullable(failure)
-                        .map(cause -> "the routes, because of a bug; please report the error in the log"))
+                        .map(cause -> "the routes, because of a bug; please report the error shown in the log"))
                 .completeOnTimeout(
                         Optional.of("the routes, which were not updated within " + RELOAD_SECONDS
                                 + " s; check the log and 'scrimp status'"),

@@ -94,8 +94,9 @@ public final class ClusterMembership implements Feature {
         context.addProblems(this::problems);
         roster.missesSeed(() -> membership().flatMap(Membership::whyIsolated).isPresent());
         roster.open();
-        context.addCatchUpCheck(() ->
-                roster.knowsClocks() ? List.of() : List.of("the other load balancers have not sent their clocks yet"));
+        context.addCatchUpCheck(() -> roster.knowsClocks()
+                ? List.of()
+                : List.of("the other load balancers have not reported their current time yet"));
         context.addListener(peers);
         peers.watch(
                 Runnable::run,

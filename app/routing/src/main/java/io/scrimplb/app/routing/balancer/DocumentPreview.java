@@ -118,9 +118,9 @@ record DocumentPreview(LoadBalancerConfig file, TlsConfig startedTls, ControlLoo
                                 .filter(one -> added.contains(one.name()))
                                 .filter(one -> one.endpoints().stream()
                                         .anyMatch(endpoint -> !endpoint.member().equals(EndpointSpec.STATIC_MEMBER)))
-                                .map(
-                                        one -> one.name()
-                                                + " already exists; this document will determine its settings and add endpoints that share its requests"))
+                                .map(one -> one.name()
+                                        + " already exists; it will use the settings in this document, and requests will be shared"
+                                        + " between the existing and the new endpoints"))
                 .toList();
         return new Effects(lines, List.of(), !lines.isEmpty());
     }

@@ -76,7 +76,7 @@ public final class SeedPublication implements AutoCloseable {
                 && provider.isRemote()
                 && provider.store().isPresent()) {
             log.warn(
-                    "{} is published at {}, but only this machine can reach it: set bind-address or"
+                    "{} is published at {}, but that address is reachable only from this machine: set bind-address or"
                             + " advertise-address to an address that other machines can reach",
                     AddressText.of(first),
                     provider.location());

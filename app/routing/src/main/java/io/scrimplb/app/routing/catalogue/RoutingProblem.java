@@ -18,7 +18,7 @@ public enum RoutingProblem implements ProblemCode {
             Subject.APPLICATION,
             "{name} has no endpoint",
             "It has no running instance.",
-            "Start its container or its backend, or renew its lease.")),
+            "Start the application's container or backend, or renew its lease.")),
     NO_ENDPOINT_ON_MACHINE(error(
             Subject.APPLICATION,
             "{name} has no endpoint",
@@ -46,14 +46,14 @@ public enum RoutingProblem implements ProblemCode {
     CONTAINER_MAY_RETURN(warning(
             Subject.APPLICATION,
             "{name} may only appear to be gone",
-            "The container engine on {host} is not responding. If the application is a container on that"
-                    + " machine, it will return when the engine does.",
+            "The container engine on {host} is not responding. If the application runs in a container"
+                    + " there, it will reappear when the engine recovers.",
             "Fix the container engine first, and do not remove the application until then.")),
     LAST_ENDPOINT_DRAINED(error(
             Subject.APPLICATION,
             "{name} has no endpoint in service",
             "{endpoint} was taken out of service, and no other endpoint is left.",
-            "Put it back into service with 'scrimp drain --undo' or in the console. Alternatively,"
+            "Put the endpoint back into service with 'scrimp drain --undo' or in the console. Alternatively,"
                     + " close the application"
                     + " for maintenance.")),
     PORT_CLOSED(error(
@@ -92,8 +92,8 @@ public enum RoutingProblem implements ProblemCode {
             Subject.APPLICATION,
             "{name} cannot be reached over HTTPS",
             "The TLS handshake with {endpoint} fails.",
-            "Check its certificate and the backend-tls setting. If the application does not speak HTTPS, set"
-                    + " its protocol to 'http'.")),
+            "Check the application's certificate and its 'backend-tls' setting. If the application"
+                    + " does not speak HTTPS, set" + " its protocol to 'http'.")),
     ENDPOINT_NOT_RESPONDING(error(
             Subject.APPLICATION,
             "{name} is not responding",
@@ -117,18 +117,18 @@ public enum RoutingProblem implements ProblemCode {
     ALL_ENDPOINTS_UNHEALTHY(error(
             Subject.APPLICATION,
             "{name} is unhealthy",
-            "{endpoint} fails its health check: {error}. It is used anyway, because no endpoint is healthy.",
+            "{endpoint} fails its health check: {error}. The endpoint is used anyway, because no healthy one is left.",
             "Fix the application, or correct its 'health' setting if the check is wrong.")),
     ENDPOINT_NOT_STARTED(error(
             Subject.APPLICATION,
             "{name} could not be started",
             "{endpoint} could not be started.",
-            "Run 'scrimp status' on its machine to see why.")),
+            "Run 'scrimp status' on the application's machine to see why.")),
     ENDPOINT_NOT_READY(error(
             Subject.APPLICATION,
             "{name} is not ready",
             "{endpoint} is not ready.",
-            "Run 'scrimp status' on its machine to see why.")),
+            "Run 'scrimp status' on the application's machine to see why.")),
     ENDPOINT_IS_ADMIN_ADDRESS(error(
             Subject.APPLICATION,
             "{name} points to an admin address",
@@ -143,7 +143,7 @@ public enum RoutingProblem implements ProblemCode {
                     Subject.APPLICATION,
                     "{name} sends more than its responses declare",
                     "{endpoint} sent surplus bytes after the end of a response, and those bytes could have reached"
-                            + " another client. Its connections will not be reused for the next {minutes} minutes.",
+                            + " another client. Connections to this endpoint will not be reused for the next {minutes} minutes.",
                     "Fix the application: Content-Length must count bytes rather than characters, a response to HEAD"
                             + " must have no body, and the body of each request must be read. As a workaround,"
                             + " set 'reuse-connections: false' for the application.")
@@ -152,19 +152,19 @@ public enum RoutingProblem implements ProblemCode {
                     Subject.APPLICATION,
                     "Requests to {name} fail",
                     "The errors come from {endpoint}, although it passes its checks.",
-                    "Check its log, or drain it.")
+                    "Check the application's log, or drain that endpoint.")
             .withCondition(Problem.FAILING)),
     ERRORS_FROM_LAST_ENDPOINT(error(
                     Subject.APPLICATION,
                     "Requests to {name} fail",
                     "The errors come from {endpoint}, although it passes its checks.",
-                    "Check its log.")
+                    "Check the application's log.")
             .withCondition(Problem.FAILING)),
     ERRORS_FROM_APPLICATION(error(
                     Subject.APPLICATION,
                     "Requests to {name} fail",
                     "The application itself answers with errors.",
-                    "Check its log and the services that it depends on, such as a database.")
+                    "Check the application's log and the services that it depends on, such as a database.")
             .withCondition(Problem.FAILING)),
     RESPONSES_INVALID(error(
                     Subject.APPLICATION,
@@ -195,7 +195,7 @@ public enum RoutingProblem implements ProblemCode {
                     Subject.APPLICATION,
                     "{name} is running on a standby version",
                     "Version {description}.",
-                    "Restart the other version, or promote this one.")
+                    "Restart the unavailable version, or promote the standby version.")
             .withCondition(Problem.VERSION)),
     VERSION_ROLLED_BACK(warning(
                     Subject.APPLICATION,
@@ -211,7 +211,7 @@ public enum RoutingProblem implements ProblemCode {
     HOST_NAME_UNRESOLVED(warning(
             "host name",
             "{machine} cannot resolve {name}",
-            "The name is no longer found, so its last known addresses remain in use.",
+            "The host name no longer resolves, so its last known addresses remain in use.",
             "Correct the name in static-backends, or fix the DNS server.")),
     DIRECTORIES_UNSUPPORTED(error(
             Subject.APPLICATION,
@@ -227,7 +227,7 @@ public enum RoutingProblem implements ProblemCode {
             Subject.APPLICATION,
             "{name} cannot use its socket",
             "{machine} cannot use unix:{socket} ({error}).",
-            "Start the program that listens on the socket, and allow the user {user} to write to it.")),
+            "Start the program that listens on the socket, and allow the user {user} to write to the socket.")),
     SOCKET_CLOSED(error(
             Subject.APPLICATION,
             "{name} is not listening",
@@ -246,7 +246,7 @@ public enum RoutingProblem implements ProblemCode {
     LOCAL_CONNECTION_LIMIT(warning(
             "files and sockets",
             "{machine} is refusing connections to files and sockets",
-            "The available memory allows {limit} connections, and most of them are in use.",
+            "The process has enough memory for {limit} connections, and is close to that limit.",
             "Give this process a larger heap.")),
     BACKEND_NOT_RESPONDING(warning(
                     "backend",
@@ -258,12 +258,12 @@ public enum RoutingProblem implements ProblemCode {
     BACKEND_REPORT_UNKNOWN(warning(
             "backend",
             "{machine} reports a problem",
-            "The problem has the code {code}, which this version does not know.",
+            "The problem has the code {code}, which this version of Scrimp does not recognize.",
             "Run 'scrimp status' on {machine}.")),
     BACKEND_REPORT_TRUNCATED(error(
             "backend",
             "{machine} has further problems",
-            "It has more problems than it can send to the load balancers.",
+            "That machine has too many problems to report them all to the load balancers.",
             "Run 'scrimp status' on {machine}.")),
     TENANT_REPORTS_PROBLEM(
             warning("backend", "The tenant's backend {name} reports a problem", "In its own words: \"{report}\"", "")),
@@ -302,8 +302,8 @@ public enum RoutingProblem implements ProblemCode {
             "{machine} does not serve the standard ports",
             "The default listen port is {port}, because {errors}.",
             "Free the ports that are in use, and restart Scrimp. If permission is denied, run Scrimp as root or"
-                    + " set 'sysctl net.ipv4.ip_unprivileged_port_start=80'. To keep another port, give the applications"
-                    + " a listen-port.")),
+                    + " set 'sysctl net.ipv4.ip_unprivileged_port_start=80'. To stay on a non-standard port,"
+                    + " set 'listen-port' for each application.")),
     PORT_IN_USE(error(
             "listener",
             "Port {name} on {machine} is in use",
@@ -344,18 +344,19 @@ public enum RoutingProblem implements ProblemCode {
     TUNNEL_FROM_BACKEND_DOWN(error(
             "tunnel of",
             "The tunnel of {name} does not work",
-            "The tunnel is down, so its applications get no requests.",
+            "The tunnel is down, so the applications on that machine get no requests.",
             "Run 'scrimp status' on that machine to see why.")),
     TUNNEL_LIMIT_REACHED(error(
             "tunnel of",
             "The tunnel of {name} was refused",
-            "Its applications are not served, because a load balancer accepts at most {limit} tunnels, and at"
-                    + " most {token-limit} from join tokens with the same rights.",
+            "The backend's applications are not served. A load balancer accepts at most {limit}"
+                    + " tunnels in total. Join tokens with identical rights share a limit of {token-limit}"
+                    + " tunnels.",
             "Set 'tunnel' to 'off' on backends in a private network, and then restart this backend.")),
     TOO_MANY_PROBLEMS(warning(
                     "list",
                     "There are too many problems to list",
-                    "{count} more are omitted, and will appear when others are solved.",
+                    "{count} more problems are not shown. They will appear as the listed ones are solved.",
                     "")
             .withCondition(Problem.FULL));
 

@@ -201,7 +201,7 @@ public final class ChangeEffects {
                                 .map(other ->
                                         other + " belongs to a tenant, so this change does not apply to it unless you "
                                                 + ApplicationNames.howToGive(other))
-                                .orElse("the change will apply when it appears"));
+                                .orElse("the change will apply once the application appears"));
             }
             return;
         }
@@ -212,7 +212,7 @@ public final class ChangeEffects {
                 .stream()
                         .filter(address -> !present.contains(address))
                         .forEach(address -> doubts.add(name + " currently has no endpoint " + label(address)
-                                + "; the change will apply when it appears"));
+                                + "; the change will apply once that endpoint appears"));
     }
 
     /**
@@ -229,7 +229,7 @@ public final class ChangeEffects {
     private void checkMember(String name, AdminState state) {
         MemberStatus run = members.get(name);
         if (run != null) {
-            doubts.add(name + " identifies the backend only until it restarts; use members/" + run.host()
+            doubts.add(name + " is a temporary id that changes when the backend restarts; use members/" + run.host()
                     + " for a permanent setting");
         } else if (members.values().stream()
                 .anyMatch(member ->
@@ -240,7 +240,8 @@ public final class ChangeEffects {
         } else if (members.values().stream()
                 .noneMatch(
                         member -> member.role() == Role.BACKEND && member.host().equals(name))) {
-            doubts.add("there is currently no backend named " + name + "; the change will apply when it appears");
+            doubts.add("there is currently no backend named " + name
+                    + "; the change will apply once that backend appears");
         }
     }
 
@@ -299,7 +300,7 @@ public final class ChangeEffects {
             }
             checkLogins(object, filters, List.of());
             if (old.equals(now)) {
-                changes.add(object + ": a hidden value in its filters changes, such as a password or a header");
+                changes.add(object + ": a masked filter value, such as a password or a header, changes");
             }
         }
         Set<String> paths = new TreeSet<>(old.keySet());

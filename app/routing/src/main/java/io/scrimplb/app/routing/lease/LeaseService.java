@@ -173,8 +173,8 @@ public final class LeaseService implements Feature {
             }
             Lease lease = table.renew(wanted, request.length(), request.by(), worker.nanoTime())
                     .orElseThrow(() -> refused(
-                            "the announcements are too numerous or too large; remove unused announcements,"
-                                    + " shorten the lists in the others, or raise limits.memory on the load balancer",
+                            "the announcements are too numerous or too large; remove unused announcements, make the"
+                                    + " remaining ones smaller, or raise limits.memory on the load balancer",
                             true));
             boolean known = before != null && before.endpoint().equals(wanted);
             Duration timeout = known && storage.saved().isDone() ? CHECK_AGAIN : STORE_WAIT;

@@ -140,20 +140,18 @@ record Placements(Plan plan, ApplicationTable applications, OfferIntake intake, 
             boolean waits = applications.waitsForRemoval(entry.name());
             letsIn |= waits;
             if (waits) {
-                lines.add(
-                        "the earlier protection of " + entry.name()
-                                + " ends, so the endpoints that were excluded for having different filters now receive requests");
+                lines.add("the earlier protection of " + entry.name()
+                        + " ends, so endpoints with different filters now receive requests");
             } else if (applications.closed().closesRoutes(entry)) {
                 lines.add("the paths of " + entry.name()
                         + " are no longer closed, so other applications can now receive requests for those paths");
             } else {
                 lines.add("the earlier protection of " + entry.name()
-                        + " ends, so an older container with different filters can serve it again");
+                        + " ends, so an older container with different filters can serve the application again");
             }
             if (applications.closed().hasUnreadableDefinition(entry)) {
-                lines.add(
-                        "its definition still cannot be used, so its paths will be closed again at the next restart or"
-                                + " change; correct or delete the definition");
+                lines.add("the application's definition still cannot be used, so its paths will be closed again at"
+                        + " the next restart or" + " change; correct or delete the definition");
             }
         }
         Effects effects = removals.isEmpty() ? Effects.NONE : tried(member, facts, inquiry, removals);

@@ -36,16 +36,16 @@ public enum RegistryProblem implements ProblemCode {
             "The address {address} leads to this load balancer's own host, not to the backend.",
             "To reach a backend's loopback address, set 'tunnel' to 'auto' on that backend.")),
     ADDRESS_NOT_PROVEN(leftOut(
-            "The backend announces {address} but connects from {origin}, and its join token does not name"
-                    + " the announced address.",
+            "The backend announces {address} but connects from {origin}, and its join token does not"
+                    + " allow the announced address.",
             "If the address is right, use a token with --addresses {address}.")),
     ADDRESS_OF_OTHER_BALANCER(leftOut(
             "The address {address} belongs to another load balancer, and the backend's join token does not list"
                     + " that address.",
             "If the address is right, use a token with --addresses {address}.")),
     ADDRESS_OF_INTERNAL_PORT(leftOut(
-            "Port {port} of {address} is this load balancer's admin address or cluster port, or serves one"
-                    + " of its directories or sockets.",
+            "Port {port} of {address} is used internally by this load balancer (as the admin address,"
+                    + " as the cluster port, or to serve a directory or socket).",
             "")),
 
     // Errors in an application's definition.
@@ -53,7 +53,7 @@ public enum RegistryProblem implements ProblemCode {
             "The host {host} in static-backends could not be resolved, so that endpoint is left out.",
             "Correct the address, or check the name server.")),
     APPLICATION_PORT_MISSING(leftOut(
-            "The definition from {source} has no application-port, and no filter that responds to all requests.",
+            "The definition from {source} needs either 'application-port' or a filter that responds to all requests.",
             "Add one of the two.")),
     ENDPOINT_IS_LISTENER(leftOut(
             "The endpoint on {source} is left out, because it uses port {port} of this host, where the load"
@@ -61,9 +61,9 @@ public enum RegistryProblem implements ProblemCode {
             "Give the application another port.")),
     REWRITE_HOST_NOT_ALLOWED(leftOut(
             "{source} is not allowed to rewrite the host to {host}, so its endpoint is left out.",
-            "Use a domain that its join token allows, or use localhost with \"tunnel\": \"on\".")),
+            "Use a domain that the backend's join token allows, or use localhost with \"tunnel\": \"on\".")),
     BACKEND_CA_INVALID(leftOut(
-            "{source} names a CA for backend-tls that {error}, so its endpoint is left out.",
+            "The endpoint on {source} is left out, because the CA in 'backend-tls' {error}.",
             "Correct the CA file on that machine.")),
     FILTERS_INVALID(leftOut(
             "{source} sets {error}. Its endpoint is left out, because the filters may be needed to protect the application.",
@@ -85,11 +85,11 @@ public enum RegistryProblem implements ProblemCode {
     PATHS_INVALID(notRouted("{source} claims invalid paths: {paths}.", "Correct the paths.")),
     PATH_RESERVED_FOR_ACME(notRouted(
             "{source} claims {path}, which certificate authorities use to validate domains.",
-            "Remove the path, or serve it from static-backends of the load balancer.")),
+            "Remove the path, or define it under 'static-backends' on the load balancer.")),
     DOMAINS_INVALID(notRouted("{source} claims invalid domains: {domains}.", "Correct the domains.")),
     DOMAINS_MISSING(leftOut(
-            "{source} offers the application with protocol 'tls' but without domains, so its connections"
-                    + " cannot be told apart from others.",
+            "{source} offers the application with protocol 'tls' but without domains, so the load"
+                    + " balancer cannot tell which connections to send to the application.",
             "Add the application's domains, or set its protocol to 'tcp'.")),
     DOMAINS_NOT_ALLOWED(notRouted(
             "{source} claims {domains}, which is not in allowed-domains of this load balancer.",
@@ -100,7 +100,8 @@ public enum RegistryProblem implements ProblemCode {
     DOMAINS_OF_OTHER_TOKEN(notRouted(
             "{source} claims {domains}, which belongs to a more specific token.",
             "Join with a token that names the domain, or have the other token revoked.")),
-    LISTEN_PORT_INVALID(notRouted("{source} asks for port {port}, which does not exist.", "Correct listen-port.")),
+    LISTEN_PORT_INVALID(
+            notRouted("{source} asks for port {port}, which is not a valid port number.", "Correct listen-port.")),
     LISTEN_PORT_NOT_ALLOWED(notRouted(
             "{source} needs port {port}, which is not in allowed-listen-ports of this load balancer.",
             "Add the port to allowed-listen-ports and run 'scrimp reload', or choose another listen-port.")),
@@ -151,16 +152,17 @@ public enum RegistryProblem implements ProblemCode {
     TOO_MANY_CERTIFICATE_NAMES(error(
             Subject.APPLICATION,
             "A domain of {name} has no certificate",
-            "No certificate is ordered for {domain}, because members with join tokens have too many domain names.",
-            "Give those members separate tokens, or configure a certificate file.")),
+            "No certificate is ordered for {domain}, because the certificate quota for join tokens is used up.",
+            "Give each backend its own join token, or configure a certificate file.")),
 
     // Conflicts between backends that announce the same application.
     ENDPOINT_PROTOCOLS_DIFFER(leftOut(
             "{source} offers the application with several protocols, and only {protocol} is used.",
-            "Give all its endpoints the same protocol.")),
+            "Give all endpoints of the application the same protocol.")),
     ENDPOINT_ROUTES_DIFFER(notRouted(
-            "{source} offers the application with different routes, and only some of them are used.",
-            "Give all its endpoints the same domains, paths and listen-port.")),
+            "{source} offers the application with different routes for different endpoints, so some"
+                    + " routes are ignored.",
+            "Give all endpoints of the application the same domains, paths and listen-port.")),
     PROTOCOLS_DIFFER(leftOut(
             "{source} is left out, because it offers the application as {offered}, but the application is"
                     + " already served as {protocol}.",
@@ -168,17 +170,18 @@ public enum RegistryProblem implements ProblemCode {
     SETTINGS_DIFFER(warning(
             Subject.APPLICATION,
             "A setting of {name} is not applied",
-            "{source} sets {settings} differently from {other}, whose settings are used for the whole application.",
+            "{source} sets {settings} differently from {other}. The settings from {other} apply to"
+                    + " the whole application.",
             "Use the same settings everywhere.")),
     FILTERS_DIFFER(leftOut(
-            "{source}{endpoint} is left out, because its filters differ from those of"
-                    + " {other}{other-endpoint}, which are in force.",
+            "{source}{endpoint} is left out, because its filters differ from those in force, which"
+                    + " come from {other}{other-endpoint}.",
             "Use the same filters in both definitions, or rename one of the applications.")),
-    APPLICATION_OF_OTHER_OWNER(
-            leftOut(
-                    "{source} is left out, because the application belongs to {owner} and has domains or ports that"
-                            + " this backend's token does not allow.",
-                    "Give the application its own name and domains, or join with a token that lists all of those domains and ports.")),
+    APPLICATION_OF_OTHER_OWNER(leftOut(
+            "{source} is left out, because the application belongs to {owner}. This backend's token"
+                    + " does not cover all of the application's domains and ports.",
+            "Give the application its own name and domains, or join with a token that covers all"
+                    + " domains and ports of the existing application.")),
     SETTINGS_NOT_FOR_TENANT(ignored(
             "The application is served without the settings of applications/{application}, because that"
                     + " name belongs to the operator.",
@@ -197,13 +200,11 @@ public enum RegistryProblem implements ProblemCode {
             "{source} is left out, because its filters differ from those that protect the application.",
             "Use the same filters, or choose another application name.")),
     CONTAINER_IS_OLDER(leftOut(
-            "{source} is left out, because its container is older than another container that protects the"
-                    + " application with different filters.",
+            "{source} is left out, because a newer container protects the application with different filters.",
             "Start the newer container, or recreate this one.")),
     CONTAINER_SEEMS_OLDER(leftOut(
-            "{source} is left out, because its container is older than another container that protects the"
-                    + " application with different filters.",
-            "Start the newer container, or make sure that the machine's clock is right and then recreate this one.")),
+            "{source} is left out, because a newer container protects the application with different filters.",
+            "Start the newer container. Alternatively, check the machine's clock and then recreate this one.")),
     CLOSED_APPLICATION_GONE(closed("Define the application again, or")),
     CLOSED_DEFINITION_INVALID(closed("Correct the definition, or delete it and")),
     ROUTE_WAS_PROTECTED(notRouted(
@@ -230,14 +231,14 @@ public enum RegistryProblem implements ProblemCode {
     UDP_PORT_MAY_AMPLIFY(warning(
             Subject.APPLICATION,
             "{name} is open to everyone",
-            "Port {port} is open to all clients, so attackers can forge the sender address and use its"
-                    + " responses to flood other hosts.",
+            "Port {port} is open to all clients, so attackers can forge the sender address and flood"
+                    + " other hosts with the application's responses.",
             "Restrict access with the 'allow' filter. Set 'allow' to [\"0.0.0.0/0\", \"::/0\"] if the"
                     + " port is meant to be public.")),
     AUTH_LOGIN_UNUSABLE(
             lockedOut("The 'auth' filter {error}, so clients of {domains} get 503.", "To fix this, {remedy}.")),
     AUTH_NEEDS_HTTP(lockedOut(
-            "The 'auth' filter cannot inspect the connections of this application, so they are closed.",
+            "The 'auth' filter cannot inspect this application's traffic, so client connections are closed.",
             "Set the protocol to 'http', or exempt the application's domains with an 'unless' condition.")),
     AUTH_CONDITION_READS_SECRET(lockedOut(
             "A condition inspects cookies or passwords that are hidden from tenants, so clients get 503.",
@@ -261,8 +262,8 @@ public enum RegistryProblem implements ProblemCode {
                     + " are redirected to https.",
             "Remove plain-http.")),
     PLAIN_HTTP_ON_SHARED_HOST(ignored(
-            "The setting plain-http does not apply to {domains}, where another owner also has an"
-                    + " application, so clients are redirected to https.",
+            "The setting plain-http does not apply to {domains}, because another owner also has an"
+                    + " application there. Clients are redirected to https.",
             "Give the application its own domain.")),
 
     // Reasons why a requested route is not granted; see Obstacle.
@@ -304,7 +305,8 @@ public enum RegistryProblem implements ProblemCode {
     // Reasons why 'scrimp add' refuses an application.
     ADD_NAME_TAKEN(notAdded(
             "There is another application named {name}.",
-            "Choose another name, or use the same domains and paths to add an endpoint to that application.")),
+            "Choose another name. To add an endpoint to the existing application instead, use the"
+                    + " same domains and paths.")),
     ADD_ROUTE_TAKEN(notAdded(
             "The application {holder} already serves {route}.",
             "Choose another domain or path, or remove that application.")),
@@ -319,7 +321,8 @@ public enum RegistryProblem implements ProblemCode {
     BACKEND_MISSING(warning(
                     "backend",
                     "The backend on {name} is gone",
-                    "The backend left the cluster unexpectedly. Its applications are served as long as they answer.",
+                    "The backend left the cluster unexpectedly. Its applications keep receiving requests as"
+                            + " long as they respond.",
                     "Start its backend process again.")
             .withCondition(Problem.AWAY)),
     BACKEND_UNREACHABLE(warning(

@@ -247,7 +247,7 @@ public final class RouteChanges {
                 .map(kind -> new Sentence(
                         "the " + kind + " of ",
                         kinds(inForce.stream()).contains(kind)
-                                ? " changes, and may let in requests that it refuses now"
+                                ? " changes, and may let in requests that are currently refused"
                                 : " is removed"))
                 .distinct();
     }

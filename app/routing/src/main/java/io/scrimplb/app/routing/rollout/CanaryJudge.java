@@ -75,7 +75,7 @@ final class CanaryJudge {
         if (Math.min(current.requests(), canary.requests()) < rules.minRequests()) {
             return new Verdict(
                     Result.UNDECIDED,
-                    "too few requests to evaluate it: it has received " + canary.requests()
+                    "too few requests for a comparison: this version has received " + canary.requests()
                             + " and the current version " + current.requests() + ", but each needs "
                             + rules.minRequests());
         }

@@ -81,8 +81,8 @@ record CanaryTrial(
         }
         boolean good = verdict.result() == CanaryJudge.Result.GOOD;
         if (!own.fit() || (good && fitFor.compareTo(rules.stepTime()) < 0)) {
-            return undecided(
-                    "one of its endpoints is or was unavailable; the roll-out continues once all its endpoints have been healthy for a whole step");
+            return undecided("an endpoint was recently unavailable; the roll-out is paused until this version has been"
+                    + " fully healthy for one step");
         }
         return verdict;
     }

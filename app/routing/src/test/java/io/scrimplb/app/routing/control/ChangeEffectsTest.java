@@ -66,19 +66,23 @@ final class ChangeEffectsTest {
     @Test
     void aNameThatNobodyHasIsDoubted() {
         assertThat(effects("applications/blok", "{'balance':'random'}"))
-                .contains("there is currently no application named blok; the change will apply when it appears");
+                .contains(
+                        "there is currently no application named blok; the change will apply once the application appears");
         assertThat(effects("applications/blog", "{'endpoints':{'10.0.0.9:80':{'state':'disabled'}}}"))
-                .containsExactly("blog currently has no endpoint 10.0.0.9:80; the change will apply when it appears");
+                .containsExactly(
+                        "blog currently has no endpoint 10.0.0.9:80; the change will apply once that endpoint appears");
         assertThat(effects("members/web", "{'state':'disabled'}"))
-                .containsExactly("there is currently no backend named web; the change will apply when it appears");
+                .containsExactly(
+                        "there is currently no backend named web; the change will apply once that backend appears");
         String run = cluster.registry.status().members().stream()
                 .filter(member -> member.host().equals("web1"))
                 .findFirst()
                 .orElseThrow()
                 .handle();
         assertThat(effects("members/" + run, "{'state':'disabled'}"))
-                .contains(run
-                        + " identifies the backend only until it restarts; use members/web1 for a permanent setting");
+                .contains(
+                        run
+                                + " is a temporary id that changes when the backend restarts; use members/web1 for a permanent setting");
     }
 
     @Test
@@ -122,7 +126,7 @@ final class ChangeEffectsTest {
 
         assertThat(effects(SharedConfig.EMPTY, first)).containsExactly("blog: filters[0].auth.users.anna is ********");
         assertThat(effects(first, config("applications/blog", users.formatted("b".repeat(53)))))
-                .containsExactly("blog: a hidden value in its filters changes, such as a password or a header");
+                .containsExactly("blog: a masked filter value, such as a password or a header, changes");
     }
 
     @Test

@@ -238,7 +238,8 @@ class RegistryClusterEventsTest {
         cluster.pass(MemberSource.MISSING_AFTER);
         assertThat(cluster.problems())
                 .hasSize(2)
-                .allMatch(problem -> problem.contains("Its applications are served as long as they answer"));
+                .allMatch(problem ->
+                        problem.contains("Its applications keep receiving requests as long as they respond"));
         cluster.joinBackends("web1", "web2");
         assertThat(cluster.problems()).isEmpty();
     }

@@ -589,7 +589,8 @@ class RegistryProtectionTest {
         cluster.backend("two", container(null, null, 3001, 1));
 
         assertThat(ports()).isEmpty();
-        assertThat(cluster.problems()).anyMatch(line -> line.contains("is older") && line.contains("scrimp remove"));
+        assertThat(cluster.problems())
+                .anyMatch(line -> line.contains("a newer container protects") && line.contains("scrimp remove"));
         remove("lb", "admin");
         assertThat(ports()).containsExactly(3001);
     }
@@ -631,7 +632,7 @@ class RegistryProtectionTest {
         cluster.backend("one", container(ALLOW, null, 3000, 10_000)).registry.spec();
 
         assertThat(run(newContainer(OTHER_ALLOW, 3001, 2_860, 10_060))).isEmpty();
-        assertThat(cluster.problems()).anyMatch(line -> line.contains("clock is right and then recreate this one"));
+        assertThat(cluster.problems()).anyMatch(line -> line.contains("clock and then recreate this one"));
 
         assertThat(run(newContainer(OTHER_ALLOW, 3002, 10_120, 10_120))).containsExactly(3002);
     }

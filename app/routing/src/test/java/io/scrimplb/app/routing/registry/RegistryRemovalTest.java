@@ -157,7 +157,7 @@ class RegistryRemovalTest {
 
         own(cluster.registry, Set.of(3000), SITE);
 
-        assertThat(cluster.problems()).singleElement().asString().contains("one of its directories");
+        assertThat(cluster.problems()).singleElement().asString().contains("to serve a directory or socket");
         assertThat(cluster.endpoints("site")).containsExactly("lb");
     }
 

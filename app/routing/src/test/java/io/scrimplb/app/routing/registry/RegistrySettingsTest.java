@@ -124,7 +124,7 @@ final class RegistrySettingsTest {
         assertThat(cluster.problems())
                 .singleElement()
                 .asString()
-                .contains("second-", "sets max-in-flight differently from first-", "whose settings are used");
+                .contains("second-", "sets max-in-flight differently from first-", "The settings from first-");
     }
 
     @Test

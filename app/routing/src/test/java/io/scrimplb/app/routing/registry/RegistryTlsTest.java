@@ -367,7 +367,7 @@ class RegistryTlsTest {
     void anEndpointWithAnUnreadableAuthorityIsLeftOut() {
         cluster.backend("web", https("b", new BackendTls("hello", null, false), "b.test"));
         assertThat(cluster.endpoints("b")).isEmpty();
-        assertThat(cluster.problems()).singleElement().asString().contains("CA for backend-tls", "not a PEM file");
+        assertThat(cluster.problems()).singleElement().asString().contains("CA in 'backend-tls'", "not a PEM file");
     }
 
     @Test
@@ -382,7 +382,7 @@ class RegistryTlsTest {
         assertThat(cluster.problems())
                 .singleElement()
                 .asString()
-                .contains("early-", "sets backend-tls", "owner-", "whose settings");
+                .contains("early-", "sets backend-tls", "owner-", "The settings from owner-");
 
         cluster.registry.staticApplications(List.of(new StaticBackend(
                 Application.named("b")

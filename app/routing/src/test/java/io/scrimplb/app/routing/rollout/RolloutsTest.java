@@ -439,8 +439,9 @@ class RolloutsTest {
         b.tick(few);
         assertThat(a.pass(Duration.ofHours(1)).roles()).endsWith("canary 5");
         assertThat(a.rollouts.status(SimulatedBalancer.APP).progress())
-                .contains("too few requests to evaluate it: it has received 60 and the current version 60, but each"
-                        + " needs 100");
+                .contains(
+                        "too few requests for a comparison: this version has received 60 and the current version 60, but each"
+                                + " needs 100");
 
         a.meet(b);
         a.pass(Duration.ofSeconds(1)).meet(b);

@@ -56,7 +56,8 @@ final class DigitalOceanActuator implements Actuator {
             JsonNode answer =
                     api.send("GET", "/droplets?tag_name=" + MachineRequests.MARK + "&per_page=25&page=" + page, null);
             if (!answer.path("droplets").isArray()) {
-                throw new IOException("the response to GET /droplets has no list 'droplets'; check the url");
+                throw new IOException(
+                        "the response to GET /droplets does not contain a 'droplets' list; check the 'url' setting");
             }
             answer.path("droplets").forEach(all::add);
             if (!answer.at("/links/pages/next").isTextual()) {

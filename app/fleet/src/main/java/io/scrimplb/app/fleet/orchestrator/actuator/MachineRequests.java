@@ -51,7 +51,7 @@ final class MachineRequests {
      */
     static void delete(JsonApi api, String collection, JsonNode machine) throws IOException {
         if (!machine.path("id").isIntegralNumber()) {
-            throw new IOException("a machine in " + collection + " has no id; check the url");
+            throw new IOException("a machine in " + collection + " has no id; check the 'url' setting");
         }
         try {
             api.send("DELETE", collection + "/" + machine.path("id").asLong(), null);

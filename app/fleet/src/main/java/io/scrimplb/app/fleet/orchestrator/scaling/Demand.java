@@ -32,13 +32,13 @@ record Demand(Kind kind, String reason) {
      */
     static Demand of(Group group, List<Member> present, LoadSnapshot snapshot) {
         if (present.size() < group.min()) {
-            return new Demand(Kind.REPLACE, "the machine count is " + present.size() + ", and min is " + group.min());
+            return new Demand(Kind.REPLACE, "the machine count is " + present.size() + ", and 'min' is " + group.min());
         }
         List<Member> serving = present.stream()
                 .filter(member -> snapshot.isReady(member, group))
                 .toList();
         if (serving.size() > group.max()) {
-            return new Demand(Kind.FEWER, "the machine count is " + serving.size() + ", and max is " + group.max());
+            return new Demand(Kind.FEWER, "the machine count is " + serving.size() + ", and 'max' is " + group.max());
         }
         if (serving.isEmpty()
                 && group.rules().stream().allMatch(rule -> rule.metric().isPresent())) {
@@ -65,7 +65,7 @@ record Demand(Kind kind, String reason) {
         if (!missing.isEmpty()) {
             return new Demand(Kind.UNKNOWN, "metrics are missing for " + String.join(", ", missing));
         }
-        values.add("the number of serving machines is " + serving.size() + ", and min is " + group.min());
+        values.add("the number of serving machines is " + serving.size() + ", and 'min' is " + group.min());
         return new Demand(spare ? Kind.FEWER : Kind.SAME, String.join("; ", values));
     }
 

@@ -28,10 +28,11 @@ public record OrchestratorFigures(
             "Scaling decisions made by this orchestrator while it was the master.");
     private static final Descriptor MACHINES_WANTED = new Descriptor(
             "scrimp_orchestrator_machines_wanted",
-            "Machines that a group should have after its next step, within 'min' and 'max'. Only on the master.");
+            "Target number of machines in a group after the next scaling step, between 'min' and"
+                    + " 'max'. Reported only by the master.");
     private static final Descriptor MACHINES_PRESENT = new Descriptor(
             "scrimp_orchestrator_machines_present",
-            "Machines of a group that are in the cluster and not being removed. Only on the master.");
+            "Number of a group's machines in the cluster, excluding those being removed. Reported only by the master.");
 
     /**
      * The desired and the actual size of a group of machines.

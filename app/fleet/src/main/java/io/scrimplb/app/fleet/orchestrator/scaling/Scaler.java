@@ -283,7 +283,10 @@ final class Scaler {
                 return giveUp(ledger.without(machine), machine.name() + " was refused: " + why, now);
             }
             return fail(
-                    ledger, machine.name() + " may not have been created; it will be removed unless it joins: " + why);
+                    ledger,
+                    machine.name()
+                            + " may not have been created, and will be removed unless it joins the cluster. The error was: "
+                            + why);
         }
         if (why != null) {
             removalTried.put(machine, now);

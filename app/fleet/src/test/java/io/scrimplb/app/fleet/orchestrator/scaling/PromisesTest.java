@@ -133,7 +133,7 @@ class PromisesTest {
             ScalingController watcher = fleet.masters().get(0).controller;
             assertThat(watcher.obstacle().orElseThrow().message()).contains("The primary host0 is away");
             assertThat(watcher.demands().get("load balancers").reason())
-                    .isEqualTo("the machine count is 2, and min is 3");
+                    .isEqualTo("the machine count is 2, and 'min' is 3");
             assertThat(fleet.ordered).isEmpty();
 
             fleet.nodes.get(0).start();
@@ -225,14 +225,14 @@ class PromisesTest {
         master.side = 1;
         fleet.run(5_000);
         assertThat(master.controller.demands().get("load balancers").reason())
-                .isEqualTo("the machine count is 1, and min is 3");
+                .isEqualTo("the machine count is 1, and 'min' is 3");
         fleet.nodes.stream().filter(node -> node != master).findFirst().ifPresent(node -> {
             node.side = 1;
             node.deaf = true;
         });
         fleet.run(2_500);
         assertThat(master.controller.demands().get("load balancers").reason())
-                .isEqualTo("the machine count is 2, and min is 3");
+                .isEqualTo("the machine count is 2, and 'min' is 3");
     }
 
     @Test
