@@ -1056,7 +1056,7 @@ public final class Exchange {
 
     /** Returns the timeouts of the request's application. Only valid after the request has been forwarded. */
     private Snapshot.Deadlines deadlines() {
-        return snapshot().deadlines(search.upstream());
+        return isFromLoadBalancer() ? snapshot().deadlines() : snapshot().deadlines(search.upstream());
     }
 
     private Snapshot snapshot() {

@@ -38,6 +38,9 @@ public final class ResponderListener {
      */
     private static final Duration IDLE = Duration.ofMinutes(2);
 
+    /** The longest pause of a download that a load balancer can be configured to allow. */
+    private static final Duration MAX_PAUSE = Duration.ofDays(30);
+
     private final H1Resources h1;
     private final ListenerCounters counters = new ListenerCounters("", 1);
 
@@ -50,7 +53,7 @@ public final class ResponderListener {
                 Map.of(),
                 CertificateTable.EMPTY,
                 new LimitSpec(MAX_HEADER_BYTES, Integer.MAX_VALUE, Integer.MAX_VALUE),
-                new TimeoutSpec(IDLE, IDLE, IDLE, IDLE, IDLE, IDLE),
+                new TimeoutSpec(IDLE, IDLE, IDLE, IDLE, MAX_PAUSE, IDLE),
                 ProxyTrust.NONE);
         var exchanges = new Exchange.Pool(
                 loops.loops().get(0), new ProxyContext(() -> withoutRoutes, AccessLog.OFF, 1, Duration.ZERO));

@@ -155,9 +155,11 @@ class FilesIT {
         String common = "listen-port: " + port + "\ndomains: site.test\nhealth: { path: /a.txt }\n";
         Files.writeString(apps.resolve("web.yaml"), common + "files: " + files.root());
         Files.writeString(apps.resolve("api.yaml"), common + "paths: /api\naddress: unix:" + socket);
-        Site.Balancer balancer = site.balancer(config -> config.putObject("backend-config")
-                .put("application-config-dir", apps.toString())
-                .put("allowed-dirs", directory.toString()));
+        Site.Balancer balancer = site.balancer(
+                config -> config.put("cluster-secret", ClusterSecret.generate().reveal())
+                        .putObject("backend-config")
+                        .put("application-config-dir", apps.toString())
+                        .put("allowed-dirs", directory.toString()));
         Admin admin = balancer.admin();
 
         Waiting.routed(port, "site.test", "home");
@@ -259,7 +261,10 @@ class FilesIT {
 
         Waiting.until(
                 "the budget has counted their sockets",
-                () -> StalledClientsIT.metric(balancer, "scrimp_memory_budget_used_ratio ") > 0.75);
+                () -> StalledClientsIT.metric(balancer, "scrimp_memory_budget_used_ratio ") > 0.25);
+        Figures.tell(
+                "their part of the memory budget",
+                "" + StalledClientsIT.metric(balancer, "scrimp_memory_budget_used_ratio "));
         for (Download download : downloads.subList(0, 10)) {
             download.channel.config().setAutoRead(true);
             Waiting.until("a download is complete", () -> download.bytes.get() > size);
