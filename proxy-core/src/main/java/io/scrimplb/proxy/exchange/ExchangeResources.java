@@ -27,6 +27,7 @@ public final class ExchangeResources {
     private final Loop loop;
     private final ProxyContext context;
     private final RequestHead requestHead = new RequestHead();
+    private final RequestHead outgoingHead = new RequestHead();
     private final ResponseHead responseHead = new ResponseHead();
     private final RequestIds requestIds = new RequestIds();
     private long failureLoggedNanos = System.nanoTime() - LOG_INTERVAL_NANOS;
@@ -49,6 +50,11 @@ public final class ExchangeResources {
     /** Returns the shared request head, which is overwritten when the next request is parsed. */
     public RequestHead requestHead() {
         return requestHead;
+    }
+
+    /** Returns the shared parser for the head that a responder receives. */
+    RequestHead outgoingHead() {
+        return outgoingHead;
     }
 
     /** Returns the shared response head, which is overwritten when the next response is parsed. */

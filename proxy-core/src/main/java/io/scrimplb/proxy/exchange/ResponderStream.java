@@ -85,7 +85,7 @@ public final class ResponderStream implements EndpointStream {
         this.responder = Objects.requireNonNull(exchange.facts().responder);
         // The outgoing head is parsed again, so that the responder sees the same headers as an endpoint would.
         OutgoingRequest request = exchange.request();
-        RequestHead head = new RequestHead();
+        RequestHead head = resources.outgoingHead();
         int length = request.headLength();
         LocalReply fault = head.parse(request.first().array(), length, new LimitSpec(length, Integer.MAX_VALUE, 1));
         if (fault != null) {

@@ -27,9 +27,9 @@ public interface Responder extends FilterSpec {
     /**
      * One request and its response.
      *
-     * <p>The methods {@link #request} and {@link #execute} may be used from anywhere. All other methods may be used
-     * only inside {@link #respond}, or inside a callback or task of this object. Any other use throws {@link
-     * IllegalStateException}.
+     * <p>The methods {@link #request}, {@link #eventLoop}, {@link #socketApi} and {@link #execute} may be used from
+     * anywhere. All other methods may be used only inside {@link #respond}, or inside a callback or task of this
+     * object. Any other use throws {@link IllegalStateException}.
      *
      * <p>Callbacks and tasks run sequentially on the event loop and must not block. An exception in a callback or task
      * results in a 500 response, or aborts a response that has already started. Data sent after the call has closed is

@@ -37,9 +37,7 @@ class HungDiskIT {
 
     @Test
     void sitesOnAHungDiskFailClearlyAndDelayNoOtherApplication() throws Exception {
-        if (!System.getProperty("user.name").equals("root") || !Files.exists(Path.of("/dev/fuse"))) {
-            Prerequisite.missing("this test needs root and FUSE");
-        }
+        requireMounts();
         TestSite files = rig.closing(new TestSite(directory));
         files.write("big.png", "x".repeat(BIG_BYTES));
         files.write("medium.png", "x".repeat(300_000));
@@ -51,7 +49,7 @@ class HungDiskIT {
             hangAndRecover(fuse, mount, files.root());
         } finally {
             fuse.signal("CONT");
-            new ProcessBuilder("umount", "--lazy", mount.toString()).start().waitFor();
+            unmount(mount);
         }
     }
 
@@ -110,6 +108,41 @@ class HungDiskIT {
         fuse.signal("CONT");
         Waiting.until("the problem is gone", () -> !problems(balancer).contains("is not responding"));
         Waiting.routed(port, "hung0.test", "home");
+    }
+
+    @Test
+    void aMountReplacesAFileThatIsRequestedAllTheTime() throws Exception {
+        requireMounts();
+        TestSite files = rig.closing(new TestSite(directory));
+        int port = files.serve();
+        for (int i = 0; i < 3; i++) {
+            assertThat(ask(port, "GET /").body()).isEqualTo("home");
+        }
+        try {
+            new ProcessBuilder(
+                            "mount",
+                            "--bind",
+                            files.root() + "/docs",
+                            files.root().toString())
+                    .start()
+                    .waitFor();
+            Waiting.until(
+                    "the new page is served",
+                    Duration.ofSeconds(10),
+                    () -> ask(port, "GET /").body().equals("docs"));
+        } finally {
+            unmount(files.root());
+        }
+    }
+
+    private static void requireMounts() {
+        if (!System.getProperty("user.name").equals("root") || !Files.exists(Path.of("/dev/fuse"))) {
+            Prerequisite.missing("this test needs root and FUSE");
+        }
+    }
+
+    private static void unmount(Path mount) throws Exception {
+        new ProcessBuilder("umount", "--lazy", mount.toString()).start().waitFor();
     }
 
     private static String problems(Site.Balancer balancer) throws IOException {

@@ -111,6 +111,9 @@ final class ChangeWatcher {
             }
             Path current = realRoot;
             for (Path name : realRoot.relativize(file)) {
+                if (Files.isSymbolicLink(current.resolve(".htaccess"))) {
+                    throw new IOException("the access rules are in a file that is not watched");
+                }
                 current = current.resolve(name);
                 watched.add(current, CONTENT_EVENTS);
             }

@@ -10,9 +10,12 @@ import io.scrimplb.proxy.spec.LocalContent;
 import io.scrimplb.proxy.transport.ClientAddresses;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -34,13 +37,16 @@ final class FileCache {
     static final int MAX_FILE_BYTES = 64 * 1024;
 
     /**
-     * How long a response is used. This keeps its {@code Date} header accurate, and covers the changes that inotify does
-     * not report, such as a new mount.
+     * How long a response is used unless it is renewed. This keeps its {@code Date} header accurate, and covers the
+     * changes that inotify does not report, such as a new mount.
      */
     static final long LIFETIME_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** At this age, one request reads the file again while the others still use the cached response. */
-    private static final long REFRESH_NANOS = LIFETIME_NANOS * 9 / 10;
+    /** From this age, a hit has the response renewed in the background, which only checks the attributes of its files. */
+    private static final long RENEWAL_NANOS = LIFETIME_NANOS * 3 / 4;
+
+    /** After this many renewals, the file is resolved and read again. */
+    private static final int MAX_RENEWALS = 60;
 
     /** Estimated heap use of an entry, and of each path and watch in it, excluding their text. */
     private static final int OVERHEAD_BYTES = 400;
@@ -63,14 +69,19 @@ final class FileCache {
         }
     }
 
-    private record Content(EncodedHead head, byte[] body, ChangeWatcher.Watched watched, AtomicBoolean refreshing) {}
+    private record Content(
+            EncodedHead head, byte[] body, ChangeWatcher.Watched watched, int renewals, AtomicBoolean renewing) {}
 
     /**
-     * @param sources the real paths of the file and its compressed copies
+     * @param sources the file and its compressed copies
      * @param content null if the file has been requested only once
      */
     private record Entry(
-            List<Path> sources, long readNanos, @Nullable Content content, long client, long bytes) {}
+            List<DocumentRoot.Entry> sources,
+            long readNanos,
+            @Nullable Content content,
+            long client,
+            long bytes) {}
 
     private final Map<Key, Entry> entries = new ConcurrentHashMap<>();
     private final Optional<ChangeWatcher> watcher = ChangeWatcher.open();
@@ -120,6 +131,43 @@ final class FileCache {
         });
     }
 
+    /** Extends the lifetime of a response if its paths still lead to the same files. Blocks. */
+    private void renew(Key key) {
+        long now = nanoClock.getAsLong();
+        Entry entry = entries.get(key);
+        Content old = entry == null ? null : entry.content();
+        if (entry == null || old == null) {
+            return;
+        }
+        for (DocumentRoot.Entry source : entry.sources()) {
+            if (!isUnchanged(key.site().settings().dir(), source)) {
+                return;
+            }
+        }
+        Content renewed = new Content(
+                Response.withCurrentDate(old.head()),
+                old.body(),
+                old.watched(),
+                old.renewals() + 1,
+                new AtomicBoolean());
+        entries.replace(key, entry, new Entry(entry.sources(), now, renewed, entry.client(), entry.bytes()));
+    }
+
+    private static boolean isUnchanged(Path root, DocumentRoot.Entry file) {
+        try {
+            BasicFileAttributes current =
+                    Files.readAttributes(DocumentRoot.resolve(root, file.path()), BasicFileAttributes.class);
+            return Objects.equals(current.fileKey(), file.attributes().fileKey())
+                    && current.lastModifiedTime().equals(file.attributes().lastModifiedTime());
+        } catch (IOException gone) {
+            return false;
+        }
+    }
+
+    private static List<Path> realPaths(List<DocumentRoot.Entry> files) {
+        return files.stream().map(DocumentRoot.Entry::real).toList();
+    }
+
     private void release(Key key, Entry entry) {
         memory.release(key.site().application(), entry.client(), entry.bytes());
     }
@@ -146,10 +194,13 @@ final class FileCache {
                 return null;
             }
             long age = beganNanos - entry.readNanos();
-            if (age >= LIFETIME_NANOS
-                    || (age >= REFRESH_NANOS && !content.refreshing().getAndSet(true))
-                    || content.watched().hasChanged()) {
+            if (age >= LIFETIME_NANOS || content.watched().hasChanged()) {
                 return null;
+            }
+            if (age >= RENEWAL_NANOS
+                    && content.renewals() < MAX_RENEWALS
+                    && !content.renewing().getAndSet(true)) {
+                key.site().disk().execute(() -> renew(key));
             }
             return new Response(content.head(), Unpooled.wrappedBuffer(content.body()), null);
         }
@@ -159,8 +210,8 @@ final class FileCache {
             Entry entry = entries.get(key);
             if (entry != null && beganNanos - entry.readNanos() < 2 * LIFETIME_NANOS) {
                 try {
-                    watched = watcher.orElseThrow().watch(key.site().settings().dir(), entry.sources());
-                    watchedSources = entry.sources();
+                    watchedSources = realPaths(entry.sources());
+                    watched = watcher.orElseThrow().watch(key.site().settings().dir(), watchedSources);
                 } catch (IOException ignored) {
                     // The response will not be cached.
                 }
@@ -170,10 +221,10 @@ final class FileCache {
         /**
          * Offers a response to the cache before it is sent.
          *
-         * @param sources the real paths of the file and its compressed copies, which must not have been reached through
+         * @param sources the file and its compressed copies, which must not have been reached through
          *     a symlink below the root
          */
-        void keep(Response response, List<Path> sources) {
+        void keep(Response response, List<DocumentRoot.Entry> sources) {
             int status = response.head().status();
             int length = response.start().readableBytes();
             if (watcher.isEmpty()
@@ -187,13 +238,13 @@ final class FileCache {
                 removeIf((other, entry) -> beganNanos - entry.readNanos() >= LIFETIME_NANOS);
             }
             long bytes = OVERHEAD_BYTES + key.request().length();
-            for (Path source : sources) {
-                bytes += OVERHEAD_BYTES + 4L * source.toString().length();
+            for (DocumentRoot.Entry source : sources) {
+                bytes += OVERHEAD_BYTES + 4L * source.real().toString().length();
             }
             Content content = null;
-            if (watched != null && sources.equals(watchedSources)) {
+            if (watched != null && realPaths(sources).equals(watchedSources)) {
                 content = new Content(
-                        response.head(), ByteBufUtil.getBytes(response.start()), watched, new AtomicBoolean());
+                        response.head(), ByteBufUtil.getBytes(response.start()), watched, 0, new AtomicBoolean());
                 bytes += length + (long) OVERHEAD_BYTES * watched.size();
             }
             long owner = ClientAddresses.clientKey(client);

@@ -138,9 +138,7 @@ final class FileRequest {
                 && request.method().equals("GET")
                 && found.file().path().equals(ownPath)
                 && responses.sources().stream().noneMatch(root::isLinked)) {
-            lookup.keep(
-                    response,
-                    responses.sources().stream().map(DocumentRoot.Entry::real).toList());
+            lookup.keep(response, responses.sources());
         }
         return sending(response);
     }

@@ -29,6 +29,11 @@ record Response(EncodedHead head, ByteBuf start, @Nullable Body rest) {
         return new EncodedHead(status, all, length);
     }
 
+    /** Returns a copy of a head from {@link #head} with the current date. */
+    static EncodedHead withCurrentDate(EncodedHead old) {
+        return head(old.status(), old.headers().subList(1, old.headers().size()), old.contentLength());
+    }
+
     static Response withoutBody(EncodedHead head) {
         return new Response(head, Unpooled.EMPTY_BUFFER, null);
     }

@@ -3,6 +3,7 @@ package io.scrimplb.app.files.server;
 import static io.scrimplb.app.routing.local.RawHttp.ask;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.netty.channel.epoll.Epoll;
 import io.scrimplb.app.core.config.AllowedDirs;
@@ -18,6 +19,7 @@ import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.FileTime;
 import java.util.ArrayList;
 import java.util.List;
@@ -31,7 +33,7 @@ final class FileCacheTest {
 
     private static final String CLIENT = "192.0.2.1";
 
-    private long nowNanos;
+    private volatile long nowNanos;
 
     @TempDir
     Path directory;
@@ -130,12 +132,11 @@ final class FileCacheTest {
         assertThat(hits(cache, siteAt(site.root()), "/a.txt")).isFalse();
 
         nowNanos += FileCache.LIFETIME_NANOS - 1;
-        assertThat(hits(cache, served, "/a.txt"))
-                .as("the request that refreshes it")
-                .isFalse();
         assertThat(hits(cache, served, "/a.txt")).isTrue();
-
         nowNanos++;
+        await("the renewal").until(() -> hits(cache, served, "/a.txt"));
+
+        nowNanos += FileCache.LIFETIME_NANOS;
         assertThat(hits(cache, served, "/a.txt")).isFalse();
     }
 
@@ -234,12 +235,17 @@ final class FileCacheTest {
         for (int i = 0; i < 2; i++) {
             FileCache.Lookup lookup = cache.lookUp(served, request(path, client));
             lookup.watch();
-            Path file = Path.of(served.settings().dir() + path).toRealPath();
+            DocumentRoot.Entry file = entryOf(served, path);
             lookup.keep(
-                    new Response(Response.head(200, List.of(), -1), Response.text(Files.readString(file)), null),
+                    new Response(Response.head(200, List.of(), -1), Response.text(Files.readString(file.real())), null),
                     List.of(file));
         }
         return hits(cache, served, path);
+    }
+
+    private static DocumentRoot.Entry entryOf(Site served, String path) throws IOException {
+        Path real = Path.of(served.settings().dir() + path).toRealPath();
+        return new DocumentRoot.Entry(path, real, Files.readAttributes(real, BasicFileAttributes.class));
     }
 
     private static boolean hits(FileCache cache, Site served, String path) throws IOException {
