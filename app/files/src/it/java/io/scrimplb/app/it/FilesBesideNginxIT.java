@@ -14,6 +14,7 @@ import java.nio.file.attribute.FileTime;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.stream.Stream;
 import org.assertj.core.api.SoftAssertions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -43,7 +44,9 @@ class FilesBesideNginxIT {
     private static final String MODIFIED = "Sun, 09 Sep 2001 01:46:40 GMT";
     private static final String EARLIER = "Sun, 09 Sep 2001 01:46:39 GMT";
     private static final String LATER = "Sun, 09 Sep 2001 01:46:41 GMT";
-    private static final String TAG = "\"3b9aca00-24\"";
+
+    /** Stands for the ETag of /a.txt, which each server computes in its own way. */
+    private static final String TAG = "{etag}";
 
     private static final List<String> PATHS = List.of(
             "/",
@@ -197,7 +200,7 @@ class FilesBesideNginxIT {
         site.write("app.css", "plain");
         site.write("app.css.gz", "compressed");
         Files.writeString(Path.of(URI.create(site.root().toUri() + "%C3%BC")), "umlaut");
-        Files.setLastModifiedTime(site.root().resolve("a.txt"), FileTime.fromMillis(1_000_000_000_000L));
+        Files.setLastModifiedTime(site.root().resolve("a.txt"), FileTime.fromMillis(1_000_000_000_500L));
         ours = site.serve();
         nginx = Ports.any();
         Path file = Files.writeString(directory.resolve("nginx.conf"), NGINX.formatted(nginx, site.root()));
@@ -229,11 +232,19 @@ class FilesBesideNginxIT {
     }
 
     private void compare(String request, String... headers) throws IOException {
-        Reply own = RawHttp.ask(ours, request, headers);
+        Reply own = ask(ours, request, headers);
         softly.assertThat(essence(own))
                 .as("%s %s", request, List.of(headers))
-                .isEqualTo(essence(RawHttp.ask(nginx, request, headers)));
+                .isEqualTo(essence(ask(nginx, request, headers)));
         softly.assertThat(own.body()).doesNotContain(TestSite.SECRET);
+    }
+
+    private static Reply ask(int port, String request, String... headers) throws IOException {
+        String tag = RawHttp.ask(port, "HEAD /a.txt").header("etag");
+        return RawHttp.ask(
+                port,
+                request,
+                Stream.of(headers).map(header -> header.replace(TAG, tag)).toArray(String[]::new));
     }
 
     /** Leaves out what each server words in its own way: the text of an error, and the boundary between parts. */

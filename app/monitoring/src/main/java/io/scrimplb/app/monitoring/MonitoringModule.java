@@ -96,7 +96,8 @@ public final class MonitoringModule implements FeatureModule {
         backend.add(Feature.onOpen(to -> {
             Duration pushPeriod = backend.loaded().config().loadBalancer().pushPeriod();
             var seeds = new SeedCheck(backend.cluster().seeds(), Optional::empty, pushPeriod, Clock.systemUTC());
-            to.addResources(List.of(DoctorResource.of("backend", BackendChecks.of(() -> snapshot(backend), seeds))));
+            to.addResources(
+                    List.of(DoctorResource.of("backend", BackendChecks.of(() -> snapshot(backend), seeds, to))));
         }));
     }
 
@@ -185,7 +186,7 @@ public final class MonitoringModule implements FeatureModule {
             to.addResources(new HistoryResources(fleet).all());
             var seeds = new SeedCheck(
                     cluster.provider(), cluster::published, current.get().pushPeriod(), clock);
-            to.addResources(List.of(DoctorResource.of("lb", diagnostics.doctor(peerProbe, seeds))));
+            to.addResources(List.of(DoctorResource.of("lb", diagnostics.doctor(peerProbe, seeds, to))));
         });
         balancer.add(monitor, eventFeed, fleet, alerts, peerProbe, machines, pages);
     }

@@ -403,8 +403,11 @@ public final class ApplicationChanges implements MembershipEvents {
         Path path = target instanceof LocalTarget.Directory directory
                 ? directory.dir()
                 : ((LocalTarget.UnixSocket) target).path();
-        if (target instanceof LocalTarget.Directory && !(Files.isDirectory(path) && Files.isExecutable(path))) {
-            return Optional.of(path + " is not a directory that the running process can open; "
+        boolean usable = Files.isDirectory(path)
+                ? Files.isExecutable(path)
+                : Files.isRegularFile(path) && Files.isReadable(path);
+        if (target instanceof LocalTarget.Directory && !usable) {
+            return Optional.of(target.label() + " is not a directory or file that the running process can open; "
                     + (HiddenHomes.contain(path)
                             ? "this service cannot see home directories, so move the directory elsewhere,"
                                     + " such as to /srv"

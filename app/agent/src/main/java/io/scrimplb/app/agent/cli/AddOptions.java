@@ -10,6 +10,7 @@ import io.scrimplb.app.core.cli.CommandSpecs;
 import io.scrimplb.app.core.cli.ExitCode;
 import io.scrimplb.app.core.cli.PasswordPrompt;
 import io.scrimplb.app.core.config.ApplicationFlag;
+import io.scrimplb.app.core.config.PathText;
 import io.scrimplb.app.model.problem.QuotedText;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -69,7 +70,7 @@ final class AddOptions {
                 "Redirects all requests to URL. The request's path and query are kept unless URL has a"
                         + " path. Needs no TARGET",
                 "--redirect");
-        spa = CommandSpecs.flag(spec, "Serves /index.html if no file matches the path", "--spa");
+        spa = CommandSpecs.flag(spec, "Serves a single-page application: /index.html answers its routes", "--spa");
         php = CommandSpecs.flag(spec, "Runs the directory's scripts with php-fpm", "--php");
     }
 
@@ -204,8 +205,10 @@ final class AddOptions {
         }
         files.put("dir", directory);
         if (spa.getAsBoolean()) {
-            files.put("fallback", "/index.html");
-        } else if (!files.has("fallback") && Files.exists(Path.of(directory, "index.php"))) {
+            files.put("spa", true).remove("fallback");
+        } else if (!files.has("fallback")
+                && !files.path("spa").asBoolean()
+                && Files.exists(PathText.parse(directory).resolve("index.php"))) {
             files.put("fallback", "/index.php");
         }
         if (php.getAsBoolean() && !files.has("php")) {

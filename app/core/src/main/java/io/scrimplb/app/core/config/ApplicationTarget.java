@@ -21,7 +21,10 @@ public final class ApplicationTarget {
      */
     public static String parse(String text) {
         try {
-            if (text.startsWith("./") || text.startsWith("/")) {
+            if (text.startsWith("/")) {
+                return PathText.of(LocalTargetSchema.absolute(text));
+            }
+            if (text.startsWith("./")) {
                 return ScalarTypes.FILE.parse(text).toAbsolutePath().normalize().toString();
             }
             if (text.startsWith(LocalTargetSchema.UNIX)) {
@@ -43,7 +46,7 @@ public final class ApplicationTarget {
 
     /** Returns the path if the target is a directory or a Unix socket. */
     public static Optional<Path> path(String target) {
-        return isOnDisk(target) ? Optional.of(Path.of(target.substring(target.indexOf('/')))) : Optional.empty();
+        return isOnDisk(target) ? Optional.of(PathText.parse(target.substring(target.indexOf('/')))) : Optional.empty();
     }
 
     /** Returns the target of an endpoint. For a container, this is the container's name. */
@@ -74,9 +77,9 @@ public final class ApplicationTarget {
             }
             // The operator chose the new directory, so add it to allowed-dirs. The list must stay in force for the
             // php-fpm socket, whose path comes from the less trusted application file.
-            AllowedDirs allowed = before.allowed().with(Path.of(target));
+            AllowedDirs allowed = before.allowed().with(PathText.parse(target));
             return application.at(new LocalTarget.Directory(
-                    Path.of(target),
+                    PathText.parse(target),
                     before.index(),
                     before.fallback(),
                     before.listing(),

@@ -108,7 +108,7 @@ public final class JsonSchema {
         ObjectNode scalar = JSON.objectNode().put("title", type.label());
         if (!type.equals(ScalarTypes.IGNORED)) {
             scalar.putArray("type")
-                    .add(type.equals(ScalarTypes.BOOLEAN) ? "boolean" : "number")
+                    .add(ScalarTypes.acceptsBoolean(type) ? "boolean" : "number")
                     .add("string");
         }
         if (type instanceof ValueType.ScalarType<?> words && !words.choices().isEmpty()) {

@@ -28,7 +28,7 @@ public sealed interface LocalTarget {
     ApplicationOptions.Content content();
 
     private static String idOf(Path path) {
-        return UUID.nameUUIDFromBytes(path.normalize().toString().getBytes(StandardCharsets.UTF_8))
+        return UUID.nameUUIDFromBytes(PathText.of(path.normalize()).getBytes(StandardCharsets.UTF_8))
                 .toString();
     }
 
@@ -67,7 +67,7 @@ public sealed interface LocalTarget {
 
         @Override
         public String label() {
-            return dir.toString();
+            return PathText.of(dir);
         }
 
         @Override

@@ -18,6 +18,7 @@ import io.scrimplb.membership.NamedEndpoint;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.net.UnixDomainSocketAddress;
+import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -47,12 +48,13 @@ final class LocalTargetSchema {
     });
 
     private static final ScalarType<String> FILE_PATH = new ScalarType<>("path", text -> {
-        if (!ScalarTypes.TEXT.parse(text).matches("(/[^/?.][^/?]*)+")) {
+        String path = ScalarTypes.TEXT.parse(text).startsWith("/") ? text : "/" + text;
+        if (!path.matches("(/[^/?.][^/?]*)+")) {
             throw new BadValueException(
                     "must be the path of a file within 'dir', such as /index.html or /index.php, without a query"
                             + " or a leading dot, not " + QuotedText.quote(text));
         }
-        return text;
+        return path;
     });
 
     private static final ScalarType<SocketAddress> SOCKET_OR_HOST = new ScalarType<>("unix:PATH or host:port", text -> {
@@ -98,7 +100,9 @@ final class LocalTargetSchema {
                     + " any depth, and a path such as /wp-content/uploads starts at 'dir'.");
     static final Key<List<String>> FOLLOW_LINKS = Key.of(
             "follow-links",
-            new ListType<>("directories, or true", new ScalarType<>("directory", LocalTargetSchema::linkTarget)),
+            new ListType<>(
+                    "directories, or true",
+                    new ScalarType<>("directory", List.of("true", "false"), LocalTargetSchema::linkTarget)),
             "Directories outside 'dir' into which symbolic links may lead, or true for all of"
                     + " backend-config.allowed-dirs. Default: such links are not followed.");
     static final Key<List<SiteRules.Internal>> INTERNAL = Key.of(
@@ -130,8 +134,13 @@ final class LocalTargetSchema {
 
     private LocalTargetSchema() {}
 
-    private static Path absolute(String text) throws BadValueException {
-        Path path = ScalarTypes.FILE.parse(text);
+    static Path absolute(String text) throws BadValueException {
+        Path path;
+        try {
+            path = PathText.parse(ScalarTypes.TEXT.parse(text));
+        } catch (InvalidPathException invalid) {
+            throw ScalarTypes.invalidFileName(text);
+        }
         if (!path.isAbsolute()) {
             throw new BadValueException("must be a path that begins with /, not " + QuotedText.quote(text));
         }
@@ -175,7 +184,7 @@ final class LocalTargetSchema {
                     "must be 'unix:' followed by the absolute path of a socket, such as unix:/run/app.sock, not "
                             + QuotedText.quote(text));
         }
-        Path path = absolute(text.substring(UNIX.length()));
+        Path path = ScalarTypes.FILE.parse(text.substring(UNIX.length())).normalize();
         if (path.toString().getBytes(UTF_8).length > MAX_SOCKET_BYTES) {
             throw new BadValueException(
                     "exceeds the limit of " + MAX_SOCKET_BYTES + " bytes for a socket path; move the socket");
@@ -264,7 +273,7 @@ final class LocalTargetSchema {
             problems.add(
                     values,
                     key,
-                    QuotedText.quote(path.toString())
+                    QuotedText.quote(PathText.of(path))
                             + " is not within backend-config.allowed-dirs; add its directory to that list and"
                             + " restart Scrimp LB");
         }
@@ -289,7 +298,7 @@ final class LocalTargetSchema {
      * corresponding path within {@code dir}, because it would otherwise silently protect nothing.
      */
     private static SiteRules toRules(Values files, AllowedDirs allowed) {
-        String dir = files.need(DIR).toString();
+        String dir = PathText.of(files.need(DIR));
         List<String> noScriptsIn = new ArrayList<>();
         for (String path : files.find(NO_SCRIPTS_IN).orElse(List.of())) {
             noScriptsIn.add(path);
@@ -313,7 +322,7 @@ final class LocalTargetSchema {
             if (target.equals("true")) {
                 targets.addAll(allowed.configured());
             } else if (!target.equals("false")) {
-                targets.add(Path.of(target).normalize());
+                targets.add(PathText.parse(target).normalize());
             }
         }
         return targets;

@@ -2,6 +2,8 @@ package io.scrimplb.app.core.feature;
 
 import io.scrimplb.app.core.process.StartException;
 import io.scrimplb.app.core.process.state.SavedStates;
+import io.scrimplb.app.model.problem.Problem;
+import java.util.List;
 import java.util.function.Consumer;
 
 /**
@@ -111,5 +113,13 @@ public interface Feature extends AutoCloseable {
                 files.close();
             }
         };
+    }
+
+    /**
+     * Looks for problems that are too expensive to watch for continuously. May block. It is called for each {@code scrimp
+     * doctor} after {@link FeatureContext#addExamination}.
+     */
+    default List<Problem> examine() {
+        return List.of();
     }
 }

@@ -30,6 +30,7 @@ public final class FeatureContext {
     private final List<MembershipEvents> listeners = new CopyOnWriteArrayList<>();
     private final List<Runnable> reloadListeners = new CopyOnWriteArrayList<>();
     private final List<Runnable> checks = new CopyOnWriteArrayList<>();
+    private final List<Feature> examined = new CopyOnWriteArrayList<>();
     private final FailureLog failures = new FailureLog("listing problems");
     private final Problems problems = new Problems();
     private final Metrics metrics = new Metrics();
@@ -60,6 +61,16 @@ public final class FeatureContext {
                 return List.of(CoreProblem.PROBLEM_LIST_INCOMPLETE.of());
             }
         });
+    }
+
+    /** Makes {@code scrimp doctor} call {@link Feature#examine}. Its findings cause no alerts. */
+    public void addExamination(Feature feature) {
+        examined.add(feature);
+    }
+
+    /** Returns the findings of all examinations. Blocks. */
+    public List<Problem> examine() {
+        return examined.stream().flatMap(feature -> feature.examine().stream()).toList();
     }
 
     /**

@@ -35,6 +35,10 @@ final class LocalTargetSchemaTest {
                     'files': {'dir': '/srv', 'fallback': '/index.php?$args'} | without a query
                     'files': {'dir': '/srv', 'index': '../x'} | must be the name of a file
                     'files': {'dir': '/srv', 'php': '/run/php.sock'} | files.php: must be 'unix:' followed by the absolute path
+                    'files': {'dir': '/srv', 'no-scripts-in': '**/uploads'} | without wildcards
+                    'files': {'dir': '/srv', 'internal': '/a/../b'} | must be a directory within 'dir'
+                    'files': {'dir': '/srv', 'internal': '/'} | would close the whole site
+                    'files': {'dir': '/srv', 'follow-links': 'storage'} | must be true, false or a directory
                     'files': '/srv', 'protocol': 'h2c' | protocol: must be 'http' when 'files' is set
                     'files': '/srv', 'proxy-protocol': 'v2' | proxy-protocol: cannot be combined with 'files'
                     'address': 'unix:app.sock' | address[0]: must be 'unix:' followed by the absolute path
@@ -98,6 +102,8 @@ final class LocalTargetSchemaTest {
                 "'files': '/etc'",
                 "'files': '@/..'",
                 "'files': '@2'",
+                "'files': {'dir': '@', 'follow-links': '/etc'}",
+                "'files': {'dir': '@', 'internal': '/a=@/out'}",
                 "'files': '@/out'",
                 "'files': '@/out/new'",
                 "'address': 'unix:/run/docker.sock'",

@@ -1,6 +1,8 @@
 package io.scrimplb.app.files.catalogue;
 
 import static io.scrimplb.app.model.problem.ProblemCode.error;
+import static io.scrimplb.app.model.problem.ProblemCode.unknown;
+import static io.scrimplb.app.model.problem.ProblemCode.warning;
 
 import io.scrimplb.app.model.problem.ProblemCode;
 import io.scrimplb.app.model.problem.Subject;
@@ -22,6 +24,27 @@ public enum FilesProblem implements ProblemCode {
             "The fallback file of {name} is missing",
             "{machine} has no file {file} in {directory}.",
             "Create the file, or correct the fallback setting.")),
+    LINK_NOT_FOLLOWED(warning(
+            Subject.APPLICATION,
+            "A symbolic link of {name} is not followed",
+            "The symbolic link {link} is not followed, because it leads out of the served directory to {target}.",
+            "To serve it, add the target's directory to files.follow-links. With 'follow-links: true', or in"
+                    + " an application's own file, the target must be within backend-config.allowed-dirs.")),
+    HTACCESS_UNREADABLE(warning(
+            Subject.APPLICATION,
+            "An .htaccess file of {name} cannot be read",
+            "Requests for {directory} get 403, because its .htaccess cannot be read ({error}).",
+            "If the directory is meant to be public, make the file readable or remove it.")),
+    HTACCESS_RULES_IGNORED(
+            warning(
+                    Subject.APPLICATION,
+                    "Access rules of {name} are ignored",
+                    "{directory}/.htaccess has access rules that are ignored ({lines}), so what they protect may be public.",
+                    "Make sure that files.internal, files.no-scripts-in or filters such as auth and allow give the same protection.")),
+    HTACCESS_SEARCH_INCOMPLETE(unknown(
+            Subject.APPLICATION,
+            "{directory} is too large to be searched completely for .htaccess files.",
+            "Check the deeper directories for access rules yourself.")),
     FILE_UNREADABLE(error(
             Subject.APPLICATION,
             "A file of {name} cannot be read",

@@ -2,6 +2,9 @@ package io.scrimplb.app.files.server;
 
 import io.scrimplb.app.core.config.ContainedFile;
 import io.scrimplb.app.core.config.LocalTarget;
+import io.scrimplb.app.core.config.PathText;
+import io.scrimplb.app.files.catalogue.FilesProblem;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.proxy.http.RequestPath;
 import java.io.IOException;
 import java.net.URI;
@@ -12,19 +15,24 @@ import java.nio.file.DirectoryStream;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.StringTokenizer;
+import java.util.function.Consumer;
 import java.util.regex.Pattern;
 
 /**
- * Confines file access to an application's directory. Each request gets a new instance, so a deploy can swap the
- * directory or repoint a symlink at any time.
+ * Provides access to an application's directory for one request. It never finds or opens anything outside that
+ * directory and those named by {@code follow-links}. The directory is resolved again for each request, so a deployment
+ * can replace it or the symlink that points to it. Most methods block.
  *
- * <p>In paths, each character represents one byte, regardless of the locale.
+ * <p>File names are treated as bytes regardless of the process locale, so each character in a path represents one byte.
  */
 final class DocumentRoot {
 
@@ -34,7 +42,15 @@ final class DocumentRoot {
      */
     private static final Pattern CONFIG_MAP = Pattern.compile("^/\\.\\.[0-9]{4}_[0-9_.]+(?=/)");
 
+    /** The limit of Linux for the number of symlinks in a path. */
+    private static final int MAX_LINKS = 40;
+
+    private final LocalTarget.Directory settings;
+    private final Consumer<Problem> refusals;
     private final Path root;
+
+    /** The file that the application consists of, if {@code files} names a file. The root is then its directory. */
+    private final Optional<Entry> singleFile;
 
     /**
      * The starting directory for opening files. It is the document root or an ancestor of the root.
@@ -45,15 +61,21 @@ final class DocumentRoot {
     private final Path base;
 
     /**
-     * A regular file or directory inside the root.
+     * A regular file or directory that has been found.
      *
      * @param path the request path under which it was found
      * @param real its real path, with symlinks resolved
+     * @param base the trusted directory from which it is opened
      */
-    record Entry(String path, Path real, BasicFileAttributes attributes) {
+    record Entry(String path, Path real, BasicFileAttributes attributes, Path base) {
 
         boolean isDirectory() {
             return attributes.isDirectory();
+        }
+
+        /** Returns where the entry really is. */
+        Place place() {
+            return isDirectory() ? new Place(real, "", false) : new Place(directoryOf(real), nameOf(real), false);
         }
 
         /** Returns the file name as it was requested. */
@@ -71,13 +93,69 @@ final class DocumentRoot {
     }
 
     /**
+     * A name in a directory. No file of that name needs to exist.
+     *
+     * @param directory a real path
+     * @param name the name, or the empty string for the directory itself
+     */
+    record Place(Path directory, String name, boolean isDirectoryLink) {
+        Path file() {
+            return resolve(directory, "/" + name);
+        }
+    }
+
+    /** Creates a root that does not report refusals. */
+    DocumentRoot(LocalTarget.Directory settings) throws IOException {
+        this(settings, refusal -> {});
+    }
+
+    /**
      * Resolves the application's directory to its real path.
      *
+     * @param refusals receives the reason when something is refused that the operator may have meant to serve
      * @throws IOException if the directory is missing or is outside the allowed directories
      */
-    DocumentRoot(LocalTarget.Directory directory) throws IOException {
-        this.root = directory.dir().toRealPath();
-        this.base = directory.allowed().base(root);
+    DocumentRoot(LocalTarget.Directory settings, Consumer<Problem> refusals) throws IOException {
+        this(settings, settings.dir(), refusals);
+    }
+
+    private DocumentRoot(LocalTarget.Directory settings, Path directory, Consumer<Problem> refusals)
+            throws IOException {
+        this.settings = settings;
+        this.refusals = refusals;
+        Path real = directory.toRealPath();
+        BasicFileAttributes attributes = attributes(real);
+        this.root = attributes.isRegularFile() ? directoryOf(real) : real;
+        this.base = settings.allowed().base(root);
+        // A script is passed to php-fpm by its real name. Other files keep the configured name, which gives their type.
+        this.singleFile = attributes.isRegularFile()
+                ? Optional.of(
+                        new Entry("/" + nameOf(settings.php().isPresent() ? real : directory), real, attributes, base))
+                : Optional.empty();
+    }
+
+    /** Returns a root with the same settings for another directory. */
+    DocumentRoot withDirectory(Path directory) throws IOException {
+        return new DocumentRoot(settings, directory, refusals);
+    }
+
+    /** Returns the application's only file, if it has no directory. In that case, {@link #find} finds nothing. */
+    Optional<Entry> singleFile() {
+        return singleFile;
+    }
+
+    void report(Problem refusal) {
+        refusals.accept(refusal);
+    }
+
+    /** Returns where a request path is on disk, without resolving its symlinks. */
+    Path locate(String path) {
+        return resolve(root, path);
+    }
+
+    /** The inverse of {@link #locate}. The result starts with {@code /..} if the file is outside the root. */
+    String relativize(Path file) {
+        return bytesOf(Path.of("/").resolve(root.relativize(file)));
     }
 
     /** Returns the root's path, with one character per byte. */
@@ -86,21 +164,29 @@ final class DocumentRoot {
     }
 
     /**
-     * Looks up a file or directory. A symlink is treated as missing if it leads outside the root, or if it would expose
-     * a hidden file such as {@code .env}.
+     * Looks up a file or directory. A symlink is treated as missing if it may not be followed, or if it would expose a
+     * hidden file such as {@code .env}.
      *
      * @param path the decoded request path; see {@link RequestPath#decoded}
      */
     Optional<Entry> find(String path) throws IOException {
+        if (singleFile.isPresent()) {
+            return Optional.empty();
+        }
         try {
-            Path real = resolve(root, path).toRealPath();
-            if (!real.startsWith(root) || (isHidden(real) && !isHidden(path))) {
+            Path real = locate(path).toRealPath();
+            Path tree = treeOf(real).orElse(null);
+            if (tree == null) {
+                reportLink(path);
                 return Optional.empty();
             }
-            BasicFileAttributes attributes =
-                    Files.readAttributes(real, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS);
+            if (isHidden(tree, real) && !isHidden(path)) {
+                return Optional.empty();
+            }
+            Path trusted = tree.equals(root) ? base : settings.allowed().base(tree);
+            BasicFileAttributes attributes = attributes(real);
             boolean usable = attributes.isDirectory() || (attributes.isRegularFile() && !path.endsWith("/"));
-            return usable ? Optional.of(new Entry(path, real, attributes)) : Optional.empty();
+            return usable ? Optional.of(new Entry(path, real, attributes, trusted)) : Optional.empty();
         } catch (AccessDeniedException denied) {
             throw denied;
         } catch (FileSystemException missing) {
@@ -108,8 +194,98 @@ final class DocumentRoot {
         }
     }
 
-    private boolean isHidden(Path real) {
-        String below = "/" + root.relativize(real);
+    /** Returns the root or the directory of {@code follow-links} that contains a real path. */
+    private Optional<Path> treeOf(Path real) {
+        if (real.startsWith(root)) {
+            return Optional.of(root);
+        }
+        for (Path target : settings.rules().linkTargets()) {
+            try {
+                Path tree = target.toRealPath();
+                if (real.startsWith(tree) && settings.allowed().contains(tree)) {
+                    return Optional.of(Files.isDirectory(tree) ? tree : directoryOf(tree));
+                }
+            } catch (IOException ignored) {
+                // No link can lead into a directory that is missing.
+            }
+        }
+        return Optional.empty();
+    }
+
+    private void reportLink(String path) throws IOException {
+        for (Place place : trace(path)) {
+            Path target = place.file().toRealPath();
+            if (treeOf(target).isEmpty()) {
+                report(FilesProblem.LINK_NOT_FOLLOWED.of(PathText.printable(place.file()), PathText.printable(target)));
+                return;
+            }
+        }
+    }
+
+    /**
+     * Returns the places that a path leads through: each symlink on the way, and then the place where the path ends. A
+     * path ends early at a name that is missing or is not a directory.
+     */
+    List<Place> trace(String path) throws IOException {
+        List<Place> places = new ArrayList<>();
+        Path directory = root;
+        for (StringTokenizer names = new StringTokenizer(path, "/"); names.hasMoreTokens(); ) {
+            String name = names.nextToken();
+            Path next = resolve(directory, "/" + name);
+            boolean isDirectory = Files.isDirectory(next);
+            if (Files.isSymbolicLink(next) && Files.exists(next)) {
+                if (places.size() == MAX_LINKS) {
+                    throw new NoSuchFileException(null, null, "too many levels of symbolic links");
+                }
+                places.add(new Place(directory, name, isDirectory));
+                next = next.toRealPath();
+            }
+            if (!isDirectory) {
+                places.add(new Place(directoryOf(next), nameOf(next), false));
+                return places;
+            }
+            directory = next;
+        }
+        places.add(new Place(directory, "", false));
+        return places;
+    }
+
+    /** Returns the places that lead to an entry. They end at the entry even if a link has changed since it was found. */
+    List<Place> trace(Entry entry) throws IOException {
+        List<Place> places = isLinked(entry) ? trace(entry.path()) : new ArrayList<>();
+        places.add(entry.place());
+        return places;
+    }
+
+    /** Returns whether a real path is in the root, or in a directory into which links may lead. */
+    boolean contains(Path real) {
+        return treeOf(real).isPresent();
+    }
+
+    /**
+     * Returns the directory from which a real directory inherits access rules. Nothing is inherited from above the root,
+     * because projects often close their top directory and publish only a subdirectory.
+     */
+    Optional<Path> parent(Path directory) {
+        return Optional.ofNullable(directory.getParent())
+                .filter(parent -> parent.equals(root) || (!root.startsWith(parent) && contains(parent)));
+    }
+
+    private static BasicFileAttributes attributes(Path real) throws IOException {
+        return Files.readAttributes(real, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS);
+    }
+
+    private static Path directoryOf(Path file) {
+        return Objects.requireNonNull(file.getParent());
+    }
+
+    private static String nameOf(Path file) {
+        String path = bytesOf(file);
+        return path.substring(path.lastIndexOf('/') + 1);
+    }
+
+    private static boolean isHidden(Path tree, Path real) {
+        String below = "/" + tree.relativize(real);
         return isHidden(below) && isHidden(CONFIG_MAP.matcher(below).replaceFirst(""));
     }
 
@@ -130,7 +306,7 @@ final class DocumentRoot {
      * found.
      */
     FileChannel open(Entry file) throws IOException {
-        return ContainedFile.openFile(base, file.real());
+        return ContainedFile.openFile(file.base(), file.real());
     }
 
     /**
@@ -139,10 +315,9 @@ final class DocumentRoot {
      */
     List<String> names(Entry directory, int most) throws IOException {
         List<String> names = new ArrayList<>();
-        try (DirectoryStream<Path> files = ContainedFile.openDirectory(base, directory.real())) {
+        try (DirectoryStream<Path> files = ContainedFile.openDirectory(directory.base(), directory.real())) {
             for (Iterator<Path> each = files.iterator(); each.hasNext() && names.size() < most; ) {
-                String path = bytesOf(each.next());
-                names.add(path.substring(path.lastIndexOf('/') + 1));
+                names.add(nameOf(each.next()));
             }
         } catch (DirectoryIteratorException e) {
             throw new IOException(e);

@@ -90,7 +90,7 @@ final class FileRequest {
         }
         DocumentRoot root;
         try {
-            root = new DocumentRoot(site.settings());
+            root = new DocumentRoot(site.settings(), site.refusals());
         } catch (IOException e) {
             // Answer 503 if the application's directory is unavailable. A 404 would tell caches and search engines that
             // the pages are gone. FileServer.checkPaths() reports the problem to the operator.
@@ -104,7 +104,7 @@ final class FileRequest {
     private Runnable resolve(String path, DocumentRoot root, Resolver resolver, FileCache.@Nullable Lookup lookup)
             throws IOException {
         Resolver.Answer answer = resolver.resolve(path);
-        Optional<Response> aboutSubstitute = checkSubstitute(Resolver.substitute(path, answer));
+        Optional<Response> aboutSubstitute = checkSubstitute(resolver.substitute(path, answer));
         if (aboutSubstitute.isPresent()) {
             return sending(aboutSubstitute.get());
         }
@@ -130,7 +130,7 @@ final class FileRequest {
             return () -> list(listing.directory(), root, resolver);
         }
         Resolver.StaticFile found = (Resolver.StaticFile) answer;
-        FileResponses responses = new FileResponses(root, request, mayBeMultipart);
+        FileResponses responses = new FileResponses(root, site.versions(), request, mayBeMultipart);
         Response response = responses.negotiate(found, resolver);
         // Do not cache fallbacks or symlinked files, because they depend on directories that the cache does not watch.
         String ownPath = path.endsWith("/") ? path + found.file().name() : path;
@@ -190,7 +190,8 @@ final class FileRequest {
         submit(null, (root, resolver) -> {
             Resolver.Answer answer = resolver.internal(path.get());
             if (answer instanceof Resolver.StaticFile found) {
-                return sending(new FileResponses(root, request, mayBeMultipart).withHeaders(found.file(), kept));
+                return sending(new FileResponses(root, site.versions(), request, mayBeMultipart)
+                        .withHeaders(found.file(), kept));
             }
             int status = ((Resolver.Refusal) answer).status().code();
             logRefusal(

@@ -37,14 +37,16 @@ final class FileResponses {
     private static final String CONTENT_TYPE = "Content-Type";
 
     private final DocumentRoot root;
+    private final FileVersions versions;
     private final RequestInfo request;
     private final boolean mayBeMultipart;
     private final List<Entry> sources = new ArrayList<>();
     private final List<HttpHeader> headers = new ArrayList<>();
 
     /** @param mayBeMultipart false to answer a request for several ranges with the whole file */
-    FileResponses(DocumentRoot root, RequestInfo request, boolean mayBeMultipart) {
+    FileResponses(DocumentRoot root, FileVersions versions, RequestInfo request, boolean mayBeMultipart) {
         this.root = root;
+        this.versions = versions;
         this.request = request;
         this.mayBeMultipart = mayBeMultipart;
     }
@@ -109,7 +111,7 @@ final class FileResponses {
         Response response = null;
         try {
             long size = file.size();
-            Validators version = Validators.of(modified(entry), size, encoding);
+            Validators version = versions.of(entry, file, size, encoding);
             if (version.failsPrecondition(request)) {
                 return Response.of(412);
             }

@@ -11,6 +11,8 @@ import io.scrimplb.proxy.filter.RequestInfo;
 import io.scrimplb.proxy.http.RequestPath;
 import io.scrimplb.seed.io.IoErrorText;
 import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 
 /** Serves the directory of one application. Thread-safe. */
@@ -42,21 +44,30 @@ final class FileServer implements DirectoryServer {
     public Optional<Problem> checkPaths() {
         LocalTarget.Directory settings = site.settings();
         try {
-            DocumentRoot root = new DocumentRoot(settings);
+            DocumentRoot root = new DocumentRoot(settings, site.refusals());
+            if (root.singleFile().isPresent()) {
+                root.open(root.singleFile().get()).close();
+                return site.php().flatMap(PhpServer::check);
+            }
             root.names(root.find("/").orElseThrow(() -> new IOException("not a directory")), 0);
             if (settings.fallback().isPresent()
                     && root.findFile(RequestPath.bytesOf(settings.fallback().get()))
                             .isEmpty()) {
                 return Optional.of(FilesProblem.FALLBACK_FILE_MISSING.of(
-                        settings.fallback().get(), settings.dir()));
+                        settings.fallback().get(), settings.label()));
             }
         } catch (IOException e) {
             String error = IoErrorText.text(e);
             return Optional.of(HiddenHomes.problem(settings.dir(), error)
                     .orElse(FilesProblem.DIRECTORY_UNREADABLE.of(
-                            settings.dir(), error, System.getProperty("user.name"))));
+                            settings.label(), error, System.getProperty("user.name"))));
         }
         return site.php().flatMap(PhpServer::check);
+    }
+
+    @Override
+    public List<Problem> examine(Duration limit) {
+        return site.disk().isStalled() ? List.of() : SiteSurvey.run(site.settings(), limit);
     }
 
     @Override

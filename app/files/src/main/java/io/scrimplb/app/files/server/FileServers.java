@@ -8,8 +8,11 @@ import io.scrimplb.app.routing.local.DirectoryServer;
 import io.scrimplb.app.routing.local.DirectoryServers;
 import io.scrimplb.app.routing.local.server.ApplicationProblem;
 import java.nio.file.Path;
+import java.time.InstantSource;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Creates the file servers of a process, which share a cache, their limits and a directory for temporary files.
@@ -18,6 +21,9 @@ import java.util.function.BooleanSupplier;
  * {@code FilesModule} would load that type in every backend, and cause unneeded proxy classes to be preloaded.
  */
 public final class FileServers implements DirectoryServers {
+    private static final Logger log = LoggerFactory.getLogger(FileServers.class);
+
+    private final FileVersions versions = new FileVersions(InstantSource.system());
     private final TemporaryFiles temporary;
     private final FileCache cache = new FileCache();
     private final ResponseLimits limits = new ResponseLimits();
@@ -33,7 +39,17 @@ public final class FileServers implements DirectoryServers {
         Optional<PhpServer> php = directory
                 .php()
                 .map(address -> new PhpServer(application, address, directory.allowed(), held, disk, temporary));
-        Site site = new Site(application, directory, disk, new ApplicationProblem(application, held), php, limits);
+        RefusalLog refusals =
+                new RefusalLog(InstantSource.system(), line -> log.warn("application {}: {}", application, line));
+        Site site = new Site(
+                application,
+                directory,
+                disk,
+                new ApplicationProblem(application, held),
+                php,
+                limits,
+                versions,
+                refusals);
         return new FileServer(site, cache, new ApplicationProblem(application, held));
     }
 }

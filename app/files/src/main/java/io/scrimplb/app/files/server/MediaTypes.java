@@ -4,6 +4,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.regex.Pattern;
 
 /** Maps file extensions to media types. The table is built in, so that all machines respond identically. */
 final class MediaTypes {
@@ -94,6 +95,9 @@ final class MediaTypes {
 
     private static final Map<String, String> BY_EXTENSION = parse();
 
+    private static final Pattern ASSET_TYPE =
+            Pattern.compile("^(image|font|audio|video|model)/|/(css|javascript|plain|vtt|xml|wasm)|json|fontobject");
+
     private MediaTypes() {}
 
     private static Map<String, String> parse() {
@@ -109,6 +113,15 @@ final class MediaTypes {
         int dot = name.lastIndexOf('.');
         String extension = dot < 0 ? "" : name.substring(dot + 1).toLowerCase(Locale.ROOT);
         return BY_EXTENSION.getOrDefault(extension, "application/octet-stream");
+    }
+
+    static boolean isPage(String name) {
+        return of(name).equals("text/html");
+    }
+
+    /** Returns whether a file of this name is loaded by a page or a program, which cannot use HTML in its place. */
+    static boolean isAsset(String name) {
+        return ASSET_TYPE.matcher(of(name)).find();
     }
 
     /** Returns whether the file is an HTML page, image, style sheet or JavaScript file. */

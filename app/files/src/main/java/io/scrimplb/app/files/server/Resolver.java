@@ -2,10 +2,15 @@ package io.scrimplb.app.files.server;
 
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.scrimplb.app.core.config.LocalTarget;
+import io.scrimplb.app.core.config.SiteRules;
 import io.scrimplb.app.files.server.DocumentRoot.Entry;
+import io.scrimplb.app.files.server.DocumentRoot.Place;
 import io.scrimplb.proxy.http.RequestPath;
 import io.scrimplb.proxy.spec.LocalContent;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.util.Comparator;
+import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
@@ -47,13 +52,16 @@ final class Resolver {
     record Script(Entry file, String pathInfo) implements Answer {}
 
     private static final Answer NOT_FOUND = new Refusal(HttpResponseStatus.NOT_FOUND);
+    private static final Answer FORBIDDEN = new Refusal(HttpResponseStatus.FORBIDDEN);
 
     private final LocalTarget.Directory settings;
     private final DocumentRoot root;
+    private final AccessRules access;
 
     Resolver(LocalTarget.Directory settings, DocumentRoot root) {
         this.settings = settings;
         this.root = root;
+        this.access = new AccessRules(settings.rules(), root);
     }
 
     /**
@@ -62,16 +70,27 @@ final class Resolver {
      * @param path the decoded request path; see {@link RequestPath#decoded}
      */
     Answer resolve(String path) throws IOException {
+        if (root.singleFile().isPresent()) {
+            return singleFile(root.singleFile().get());
+        }
+        // The rules come before the lookup, so that the answer does not reveal which files a closed directory contains.
+        Optional<Answer> refusal = refusal(path, root.trace(path));
+        if (refusal.isPresent()) {
+            return DocumentRoot.isHidden(path) ? NOT_FOUND : refusal.get();
+        }
         Optional<Answer> script = settings.php().isPresent() ? script(path) : Optional.empty();
         if (script.isPresent()) {
             return script.get();
         }
         if (DocumentRoot.isHidden(path)) {
-            return NOT_FOUND;
+            // A path such as /wiki/.NET is a route of the application if there is no directory /wiki.
+            boolean isRoute =
+                    hasFrontController() && !Files.exists(root.locate(path.substring(0, path.indexOf("/.") + 1)));
+            return isRoute ? fallback() : NOT_FOUND;
         }
         Optional<Entry> found = root.find(path);
         if (found.isEmpty()) {
-            return fallback();
+            return isSinglePage() && MediaTypes.isAsset(path) ? NOT_FOUND : fallback();
         }
         return found.get().isDirectory() ? directory(found.get()) : file(found.get(), "");
     }
@@ -82,7 +101,24 @@ final class Resolver {
      * @return the file, 404 if it is missing, or 502 if the path is not in an internal directory
      */
     Answer internal(String path) throws IOException {
-        return new Refusal(HttpResponseStatus.BAD_GATEWAY);
+        SiteRules.Internal internal = settings.rules().internal().stream()
+                .filter(directory -> RequestPath.isWithin(path, RequestPath.bytesOf(directory.path()), false))
+                .max(Comparator.comparingInt(directory -> directory.path().length()))
+                .orElse(null);
+        if (internal == null) {
+            return new Refusal(HttpResponseStatus.BAD_GATEWAY);
+        }
+        String rest = path.substring(RequestPath.bytesOf(internal.path()).length());
+        if (rest.isEmpty() || DocumentRoot.isHidden(rest)) {
+            return NOT_FOUND;
+        }
+        Entry file = (internal.location().isPresent()
+                        ? root.withDirectory(internal.location().get()).findFile(rest)
+                        : root.findFile(path))
+                .orElse(null);
+        return file == null || isSource(file)
+                ? NOT_FOUND
+                : new StaticFile(new Entry(path, file.real(), file.attributes(), file.base()), false);
     }
 
     /**
@@ -90,22 +126,21 @@ final class Resolver {
      * example, {@code /index.html} may be served for {@code /}. Returns {@link LocalContent#NO_SUBSTITUTE} if there is
      * no such substitution.
      */
-    static String substitute(String path, Answer answer) {
+    String substitute(String path, Answer answer) {
         String served = path;
         if (answer instanceof StaticFile file) {
             served = file.file().path();
         } else if (answer instanceof Script script) {
             served = script.file().path() + script.pathInfo();
         }
-        return served.equals(path) ? LocalContent.NO_SUBSTITUTE : RequestPath.encode(served);
+        return served.equals(path) || root.singleFile().isPresent()
+                ? LocalContent.NO_SUBSTITUTE
+                : RequestPath.encode(served);
     }
 
     /**
-     * Finds the PHP script for a request path. For example, the script for {@code /index.php/blog} is {@code
-     * /index.php}. Directories named {@code *.php} are skipped.
-     *
-     * <p>A missing script results in a 404. This prevents a request for {@code /picture.jpg/x.php} from executing an
-     * uploaded picture.
+     * Finds the PHP script that {@code path} names, such as {@code /index.php} in {@code /index.php/blog}. The script
+     * is the first segment that ends in .php and is not a directory.
      */
     private Optional<Answer> script(String path) throws IOException {
         String segments = path + "/";
@@ -113,7 +148,7 @@ final class Resolver {
             String name = path.substring(0, at + SCRIPT.length());
             Optional<Entry> found = DocumentRoot.isHidden(name) ? Optional.empty() : root.find(name);
             if (found.isEmpty()) {
-                return Optional.of(NOT_FOUND);
+                return Optional.of(missingScript(path));
             }
             if (!found.get().isDirectory()) {
                 return Optional.of(file(found.get(), path.substring(name.length())));
@@ -122,15 +157,30 @@ final class Resolver {
         return Optional.empty();
     }
 
+    /**
+     * Sends a path such as {@code /contact.php} to the front controller. The missing name is never passed to php-fpm,
+     * which would run the uploaded picture in {@code /picture.jpg/x.php}. Such a path through a file gets 404.
+     */
+    private Answer missingScript(String path) throws IOException {
+        List<Place> places = root.trace(path);
+        boolean isRoute = hasFrontController()
+                && !DocumentRoot.isHidden(path)
+                && !Files.exists(places.get(places.size() - 1).file());
+        return isRoute ? fallback() : NOT_FOUND;
+    }
+
     private Answer directory(Entry directory) throws IOException {
         boolean slash = directory.path().endsWith("/");
+        boolean forbidden = false;
         for (String name : settings.index()) {
-            Answer index = root.findFile(directory.path() + (slash ? "" : "/") + RequestPath.bytesOf(name))
-                    .map(found -> file(found, ""))
-                    .orElse(NOT_FOUND);
+            Answer index = substituteFile(directory.path() + (slash ? "" : "/") + RequestPath.bytesOf(name));
             if (!(index instanceof Refusal)) {
                 return slash ? index : new AddSlash();
             }
+            forbidden |= index.equals(FORBIDDEN);
+        }
+        if (forbidden) {
+            return FORBIDDEN;
         }
         if (!settings.listing() && settings.fallback().isPresent()) {
             return fallback();
@@ -138,31 +188,72 @@ final class Resolver {
         if (!slash) {
             return new AddSlash();
         }
-        return settings.listing() ? new Listing(directory) : new Refusal(HttpResponseStatus.FORBIDDEN);
+        return settings.listing() ? new Listing(directory) : FORBIDDEN;
     }
 
     private Answer fallback() throws IOException {
         if (settings.fallback().isEmpty()) {
             return NOT_FOUND;
         }
-        return root.findFile(RequestPath.bytesOf(settings.fallback().get()))
-                .map(found -> file(found, ""))
-                .orElse(NOT_FOUND);
+        return substituteFile(RequestPath.bytesOf(settings.fallback().get()));
     }
 
-    private Answer file(Entry file, String pathInfo) {
+    /** Resolves an index or fallback file, which is subject to the same rules as a file that is requested by name. */
+    private Answer substituteFile(String path) throws IOException {
+        Optional<Entry> found = root.findFile(path);
+        return found.isEmpty() ? NOT_FOUND : file(found.get(), "");
+    }
+
+    private Answer singleFile(Entry file) throws IOException {
+        return file.realName().startsWith(".") ? NOT_FOUND : file(file, "");
+    }
+
+    private Answer file(Entry file, String pathInfo) throws IOException {
+        Optional<Answer> refusal = root.singleFile().isPresent() ? Optional.empty() : refusal(file);
+        if (refusal.isPresent()) {
+            return refusal.get();
+        }
         if (settings.php().isPresent()
                 && file.name().endsWith(SCRIPT)
                 && file.realName().endsWith(SCRIPT)) {
-            return new Script(file, pathInfo);
+            return access.forbidsScript(file) ? FORBIDDEN : new Script(file, pathInfo);
         }
-        return maySend(file) ? new StaticFile(file, false) : NOT_FOUND;
+        // The pages of a single-page application name the scripts of one release, so a stale page would not load.
+        return isSource(file) ? NOT_FOUND : new StaticFile(file, isSinglePage() && MediaTypes.isPage(file.name()));
+    }
+
+    private boolean hasFrontController() {
+        return settings.fallback().orElse("").endsWith(SCRIPT);
+    }
+
+    private boolean isSinglePage() {
+        return MediaTypes.isPage(settings.fallback().orElse(""));
+    }
+
+    private Optional<Answer> refusal(Entry entry) throws IOException {
+        return refusal(entry.path(), root.trace(entry));
+    }
+
+    private Optional<Answer> refusal(String path, List<Place> places) {
+        if (access.isInternal(path, places)) {
+            return Optional.of(NOT_FOUND);
+        }
+        return access.isDenied(places) ? Optional.of(FORBIDDEN) : Optional.empty();
     }
 
     /** Returns whether a client may see the contents of a file or directory. */
     boolean maySend(Entry entry) {
-        return !DocumentRoot.isHidden(entry.path())
-                && (entry.isDirectory() || !(isSource(entry.name()) || isSource(entry.realName())));
+        try {
+            return !DocumentRoot.isHidden(entry.path())
+                    && !isSource(entry)
+                    && refusal(entry).isEmpty();
+        } catch (IOException unknown) {
+            return false;
+        }
+    }
+
+    private boolean isSource(Entry entry) {
+        return !entry.isDirectory() && (isSource(entry.name()) || isSource(entry.realName()));
     }
 
     private boolean isSource(String name) {

@@ -13,4 +13,6 @@ record Site(
         DiskQueue disk,
         ApplicationProblem diskProblem,
         Optional<PhpServer> php,
-        ResponseLimits limits) {}
+        ResponseLimits limits,
+        FileVersions versions,
+        RefusalLog refusals) {}

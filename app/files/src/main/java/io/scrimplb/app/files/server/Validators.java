@@ -3,7 +3,6 @@ package io.scrimplb.app.files.server;
 import io.netty.handler.codec.DateFormatter;
 import io.scrimplb.proxy.filter.RequestInfo;
 import io.scrimplb.proxy.http.HttpHeader;
-import java.time.Instant;
 import java.util.Date;
 import java.util.List;
 import java.util.Optional;
@@ -14,27 +13,24 @@ import java.util.stream.Stream;
  *
  * @param etag the entity tag, including its quotes
  * @param modified the modification time in seconds since the epoch
+ * @param timeIsReliable false if another version of the file may have the same time, so that only the tag can show that
+ *     a client's copy is current
  */
-record Validators(String etag, long modified) {
+record Validators(String etag, long modified, boolean timeIsReliable) {
 
-    /**
-     * Builds the ETag from a file's modification time and size, so that it is the same on all machines.
-     *
-     * <p>A precompressed file gets a suffix such as {@code .gzip}. This deliberately differs from {@code -gzip}, the
-     * suffix for responses compressed by a load balancer.
-     */
-    static Validators of(Instant modified, long size, Optional<String> encoding) {
-        String time = Long.toHexString(modified.getEpochSecond())
-                + (modified.getNano() == 0 ? "" : "." + Integer.toHexString(modified.getNano()));
-        return new Validators(
-                '"' + time + "-" + Long.toHexString(size)
-                        + encoding.map("."::concat).orElse("") + '"',
-                modified.getEpochSecond());
+    /** 2 January 2000. Build tools erase file times by setting a date in 1970, 1980 or 1985, or the start of 2000. */
+    private static final long EARLIEST_REAL_SECOND = 946_771_200;
+
+    static boolean isPlaceholder(long modified) {
+        return modified < EARLIEST_REAL_SECOND;
     }
 
     void addTo(List<HttpHeader> response) {
         response.add(new HttpHeader("ETag", etag));
-        response.add(new HttpHeader("Last-Modified", DateFormatter.format(new Date(modified * 1000))));
+        // Browsers keep a file for a tenth of its age without asking again, which would be years for a placeholder.
+        if (!isPlaceholder(modified)) {
+            response.add(new HttpHeader("Last-Modified", DateFormatter.format(new Date(modified * 1000))));
+        }
     }
 
     /** Returns whether the request must be answered with 412 Precondition Failed. */
@@ -64,7 +60,8 @@ record Validators(String etag, long modified) {
     }
 
     private boolean isTime(RequestInfo request, String name) {
-        return seconds(request, name).filter(time -> time == modified).isPresent();
+        return timeIsReliable
+                && seconds(request, name).filter(time -> time == modified).isPresent();
     }
 
     /** Returns a date header as seconds since the epoch, or empty if it is missing or invalid. */

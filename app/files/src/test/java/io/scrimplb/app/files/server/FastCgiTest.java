@@ -165,10 +165,10 @@ final class FastCgiTest {
                 .containsEntry("REQUEST_URI", "/2030/hello/?p=1")
                 .doesNotContainKeys("PATH_INFO", "HTTPS");
         assertThat(variables("GET /")).containsEntry("SCRIPT_NAME", "/index.php");
+        assertThat(variables("GET /missing.php")).containsEntry("SCRIPT_NAME", "/index.php");
         site.write("sub/.git/hook.php", "");
         site.link("foreign.php", "../outside.txt");
-        for (String path : List.of(
-                "/missing.php", "/a.txt/x.php", "/sub/.git/hook.php", "/foreign.php", "/OLD.PHP", "/source.txt")) {
+        for (String path : List.of("/a.txt/x.php", "/sub/.git/hook.php", "/foreign.php", "/OLD.PHP", "/source.txt")) {
             assertThat(ask(port, "GET " + path).status()).as(path).isEqualTo(404);
         }
     }

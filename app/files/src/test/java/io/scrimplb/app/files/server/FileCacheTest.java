@@ -21,6 +21,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.FileTime;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -227,7 +228,9 @@ final class FileCacheTest {
                 new DiskQueue("site"),
                 new ApplicationProblem("site", () -> false),
                 Optional.empty(),
-                new ResponseLimits());
+                new ResponseLimits(),
+                new FileVersions(InstantSource.system()),
+                new RefusalLog(InstantSource.system(), line -> {}));
     }
 
     /** Requests a file twice, and returns whether it is then cached. */
@@ -245,7 +248,8 @@ final class FileCacheTest {
 
     private static DocumentRoot.Entry entryOf(Site served, String path) throws IOException {
         Path real = Path.of(served.settings().dir() + path).toRealPath();
-        return new DocumentRoot.Entry(path, real, Files.readAttributes(real, BasicFileAttributes.class));
+        return new DocumentRoot.Entry(
+                path, real, Files.readAttributes(real, BasicFileAttributes.class), real.getParent());
     }
 
     private static boolean hits(FileCache cache, Site served, String path) throws IOException {

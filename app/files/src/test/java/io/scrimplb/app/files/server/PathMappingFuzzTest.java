@@ -3,7 +3,9 @@ package io.scrimplb.app.files.server;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.core.config.AllowedDirs;
 import io.scrimplb.app.core.config.LocalTarget;
+import io.scrimplb.app.core.config.SiteRules;
 import io.scrimplb.app.routing.local.TestSite;
 import io.scrimplb.proxy.http.RequestPath;
 import io.scrimplb.testing.TestSize;
@@ -18,6 +20,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -58,7 +61,17 @@ final class PathMappingFuzzTest {
             "index.html",
             "run.php",
             "picture.php",
-            "dir.php");
+            "dir.php",
+            "closed",
+            "internal",
+            "uploads",
+            "shared",
+            "to-closed",
+            "to-internal",
+            "to-uploads",
+            "upload.php",
+            "index.php",
+            "missing.php");
 
     private static final List<String> NOISE = List.of(
             "%00",
@@ -93,6 +106,26 @@ final class PathMappingFuzzTest {
             Path real = site.root().toRealPath();
             site.write("dir.php/run.php", TestSite.SECRET);
             site.link("picture.php", "a.txt");
+            for (String name : List.of("closed", "internal", "../shared/closed")) {
+                for (String file : List.of("key", "index.html", "run.php", "sub/b.txt")) {
+                    site.write(name + "/" + file, TestSite.SECRET);
+                }
+            }
+            for (String name : List.of(
+                    "uploads/index.php", "uploads/sub/run.php", "../shared/.env", "../shared/uploads/run.php")) {
+                site.write(name, TestSite.SECRET);
+            }
+            site.write("closed/.htaccess", "Require all denied");
+            site.write("../shared/closed/.htaccess", "Deny from all");
+            site.write("../shared/a.txt", "shared");
+            for (String name : List.of("closed", "internal", "uploads")) {
+                site.link("to-" + name, name);
+            }
+            site.link("upload.php", "uploads/index.php");
+            site.link("shared", "../shared");
+            site.link("../shared/up", "..");
+            site.link("../shared/key", "../site/closed/key");
+            site.link("../shared/env.txt", ".env");
             for (int round = 0; round < TestSize.of(20_000, 400_000); round++) {
                 String target = target(random);
                 Optional<String> parsed = FileRequest.decodedPath(target);
@@ -109,10 +142,7 @@ final class PathMappingFuzzTest {
                 assertThat(FileRequest.decodedPath(RequestPath.encode(path)))
                         .as(description)
                         .contains(path);
-                LocalTarget.Directory settings = site.settings(
-                        Optional.of("/index.html").filter(any -> random.nextBoolean()),
-                        random.nextBoolean(),
-                        random.nextBoolean() ? Optional.of(new InetSocketAddress(9)) : Optional.empty());
+                LocalTarget.Directory settings = settings(real, random);
                 DocumentRoot root = new DocumentRoot(settings);
                 Resolver.Answer answer = new Resolver(settings, root).resolve(path);
                 seen.add(answer.getClass());
@@ -128,18 +158,42 @@ final class PathMappingFuzzTest {
                             .isIn(real.resolve("config.php"), real.resolve("dir.php/run.php"));
                     assertThat(script.file().path() + script.pathInfo())
                             .as(description)
-                            .isEqualTo(path);
+                            .isIn(path, settings.fallback().orElse(path));
                 } else if (answer instanceof Resolver.Listing listing) {
                     assertThat(listing.directory().real())
                             .as(description)
-                            .startsWith(real)
-                            .isNotEqualTo(real.resolve("sub/.git"));
+                            .isIn(Stream.of(
+                                            "",
+                                            "sub",
+                                            ".well-known",
+                                            "dir.php",
+                                            "uploads",
+                                            "uploads/sub",
+                                            "../shared",
+                                            "../shared/uploads")
+                                    .map(name -> real.resolve(name).normalize())
+                                    .toList());
                 }
             }
         }
         assertThat(seen)
                 .as("kinds of answers")
                 .containsExactlyInAnyOrder(Resolver.Answer.class.getPermittedSubclasses());
+    }
+
+    private static LocalTarget.Directory settings(Path root, Random random) {
+        List<String> fallbacks = List.of("/index.html", "/config.php", "/upload.php", "/to-closed/key");
+        return new LocalTarget.Directory(
+                root,
+                List.of("index.php", "index.html"),
+                Optional.of(fallbacks.get(random.nextInt(fallbacks.size()))).filter(any -> random.nextBoolean()),
+                random.nextBoolean(),
+                random.nextBoolean() ? Optional.of(new InetSocketAddress(9)) : Optional.empty(),
+                AllowedDirs.ANY,
+                new SiteRules(
+                        List.of("uploads"),
+                        random.nextBoolean() ? List.of(root.resolveSibling("shared")) : List.of(),
+                        List.of(new SiteRules.Internal("/internal", Optional.empty()))));
     }
 
     private static String target(Random random) {

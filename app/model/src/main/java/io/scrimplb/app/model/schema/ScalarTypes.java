@@ -5,6 +5,7 @@ import io.scrimplb.app.model.schema.ValueType.ScalarType;
 import io.scrimplb.proxy.spec.PathPrefix;
 import java.net.URI;
 import java.net.URISyntaxException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -91,7 +92,7 @@ public final class ScalarTypes {
         try {
             return Path.of(TEXT.parse(text));
         } catch (InvalidPathException bad) {
-            throw new BadValueException(QuotedText.quote(text) + " is not a valid file name");
+            throw invalidFileName(text);
         }
     });
 
@@ -151,6 +152,19 @@ public final class ScalarTypes {
     public static final ScalarType<String> IGNORED = new ScalarType<>("anything", text -> text);
 
     private ScalarTypes() {}
+
+    /** Returns whether a value of this type may be written as true or false without quotes. */
+    public static boolean acceptsBoolean(ValueType<?> type) {
+        return type.equals(BOOLEAN)
+                || (type instanceof ScalarType<?> scalar && scalar.choices().contains("true"));
+    }
+
+    /** Returns the error for text that Java cannot convert to a path. */
+    public static BadValueException invalidFileName(String text) {
+        boolean ascii = StandardCharsets.US_ASCII.newEncoder().canEncode(text);
+        return new BadValueException(QuotedText.quote(text) + " is not a valid file name"
+                + (ascii ? "" : " in the locale of this process; set LC_ALL=C.UTF-8"));
+    }
 
     /** Returns a type for integers in the given inclusive range. */
     public static ScalarType<Integer> integer(int smallest, int largest) {

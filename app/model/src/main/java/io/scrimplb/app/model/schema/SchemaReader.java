@@ -224,7 +224,7 @@ public final class SchemaReader {
             problems.add(node.origin(), path, expected + node.label());
             return Optional.empty();
         }
-        boolean booleanAllowed = type.equals(ScalarTypes.BOOLEAN) || type.equals(ScalarTypes.IGNORED);
+        boolean booleanAllowed = ScalarTypes.acceptsBoolean(type) || type.equals(ScalarTypes.IGNORED);
         if (scalar.kind() == Kind.BOOLEAN && !booleanAllowed) {
             problems.add(node.origin(), path, expected + scalar.text() + "; put it in quotes if it is a string");
             return Optional.empty();

@@ -1,5 +1,6 @@
 package io.scrimplb.app.monitoring.doctor;
 
+import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.monitoring.catalogue.DoctorFinding;
 import io.scrimplb.app.monitoring.doctor.Doctor.Check;
@@ -41,7 +42,7 @@ public final class BackendChecks {
 
     private BackendChecks() {}
 
-    public static Doctor of(Supplier<Snapshot> snapshot, SeedCheck seeds) {
+    public static Doctor of(Supplier<Snapshot> snapshot, SeedCheck seeds, FeatureContext features) {
         return new Doctor(
                 () -> snapshot.get().problems(),
                 () -> List.of(
@@ -52,6 +53,7 @@ public final class BackendChecks {
                                 AuthCheck.NAME,
                                 () -> AuthCheck.run(
                                         snapshot.get().announcement().applications(), AuthCheck::listensEverywhere)),
+                        new Check(EndpointCheck.NAME, features::examine),
                         new Check("memory", ProcessCheck::memory)),
                 Doctor.LIMIT);
     }

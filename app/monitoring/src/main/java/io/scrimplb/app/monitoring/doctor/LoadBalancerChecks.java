@@ -2,6 +2,7 @@ package io.scrimplb.app.monitoring.doctor;
 
 import io.scrimplb.app.core.cluster.ClusterIdentity;
 import io.scrimplb.app.core.config.LoadBalancerConfig;
+import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.process.Version;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.monitoring.catalogue.DoctorFinding;
@@ -47,7 +48,7 @@ public record LoadBalancerChecks(
         TrafficHistory history,
         Supplier<ProxySpec> spec) {
 
-    public Doctor doctor(PeerProbe others, SeedCheck seeds) {
+    public Doctor doctor(PeerProbe others, SeedCheck seeds, FeatureContext features) {
         return new Doctor(
                 () -> fleet.problems().stream().map(ProblemEntry::toProblem).toList(),
                 () -> List.of(
@@ -64,6 +65,7 @@ public record LoadBalancerChecks(
                                 () -> CertificateCheck.run(status.get().certificates(), Instant.now())),
                         new Check(DomainCheck.NAME, () -> domains(seeds)),
                         new Check("limits", this::limits),
+                        new Check(EndpointCheck.NAME, features::examine),
                         new Check("memory", ProcessCheck::memory),
                         new Check(DiskCheck.NAME, () -> disk(config.get())),
                         new Check(Doctor.ALERTS, this::alerts)),

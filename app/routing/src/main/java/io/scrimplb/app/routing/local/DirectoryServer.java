@@ -2,6 +2,8 @@ package io.scrimplb.app.routing.local;
 
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.proxy.filter.Responder;
+import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 
 /** Answers the requests of an application that consists of a directory. Thread-safe. */
@@ -11,6 +13,11 @@ public interface DirectoryServer extends Responder, AutoCloseable {
      * for as long as the disk hangs, so applications must not share the thread that calls it.
      */
     Optional<Problem> checkPaths();
+
+    /** Searches the directory for mistakes that {@code scrimp doctor} reports. Blocks for up to about {@code limit}. */
+    default List<Problem> examine(Duration limit) {
+        return List.of();
+    }
 
     /**
      * Returns whether the disk or php-fpm is not responding. This can happen even if {@link #checkPaths} has found

@@ -61,6 +61,13 @@ public final class LocalApplications implements Feature, LocalEndpoint.Finder {
     @Override
     public void open(FeatureContext context) {
         context.addProblems(this::problems);
+        context.addExamination(this);
+    }
+
+    @Override
+    public List<Problem> examine() {
+        ServedTargets running = served;
+        return running == null ? List.of() : running.examine();
     }
 
     /**

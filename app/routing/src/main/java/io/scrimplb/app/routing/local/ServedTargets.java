@@ -4,6 +4,7 @@ import io.netty.util.concurrent.DefaultThreadFactory;
 import io.scrimplb.app.core.config.LocalTarget;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.local.LocalApplications.Served;
 import io.scrimplb.app.routing.local.server.ApplicationProblem;
@@ -14,6 +15,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
@@ -51,6 +53,9 @@ final class ServedTargets implements LocalEndpoint.Finder {
     private static final long CHECK_WAIT_MILLIS = 50;
 
     private static final long IDLE_THREAD_SECONDS = 10;
+
+    /** The time for examining all directories. It is shorter than the time for which {@code scrimp doctor} waits. */
+    private static final Duration EXAMINATION_TIME = Duration.ofSeconds(6);
 
     private final Predicate<String> isHeld;
     private final DirectoryServers directories;
@@ -136,6 +141,23 @@ final class ServedTargets implements LocalEndpoint.Finder {
 
     String label(String address) {
         return labels.getOrDefault(address, address);
+    }
+
+    /** Examines the directories one after another. Each may use its share of the remaining time. */
+    List<Problem> examine() {
+        long end = System.nanoTime() + EXAMINATION_TIME.toNanos();
+        List<Problem> findings = new ArrayList<>();
+        List<Target> targets = List.copyOf(current.values());
+        for (int i = 0; i < targets.size(); i++) {
+            Target target = targets.get(i);
+            if (target.endpoint instanceof ServedEndpoint.Directory directory) {
+                Duration share = Duration.ofNanos(end - System.nanoTime()).dividedBy(targets.size() - i);
+                for (Problem finding : directory.server().examine(share)) {
+                    findings.add(finding.withSubject(Subject.application(target.application)));
+                }
+            }
+        }
+        return findings;
     }
 
     List<Problem> problems() {

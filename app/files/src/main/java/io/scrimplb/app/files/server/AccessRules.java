@@ -1,0 +1,120 @@
+package io.scrimplb.app.files.server;
+
+import io.scrimplb.app.core.config.PathText;
+import io.scrimplb.app.core.config.SiteRules;
+import io.scrimplb.app.files.catalogue.FilesProblem;
+import io.scrimplb.app.files.server.DocumentRoot.Entry;
+import io.scrimplb.app.files.server.DocumentRoot.Place;
+import io.scrimplb.proxy.http.RequestPath;
+import io.scrimplb.seed.io.IoErrorText;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Applies {@code .htaccess}, {@code internal} and {@code no-scripts-in} for one request. Each rule is checked at every
+ * {@linkplain DocumentRoot#trace place that a path leads through}, so that a symlink cannot bypass it.
+ */
+final class AccessRules {
+
+    /** Maximum number of directories whose rules are kept. Only a listing visits this many. */
+    private static final int MAX_REMEMBERED = 16;
+
+    private final SiteRules rules;
+    private final DocumentRoot root;
+    private final Map<Path, Htaccess> remembered = new HashMap<>();
+
+    AccessRules(SiteRules rules, DocumentRoot root) {
+        this.rules = rules;
+        this.root = root;
+    }
+
+    /** Returns whether a path is in an internal directory. */
+    boolean isInternal(String path, List<Place> places) {
+        for (SiteRules.Internal internal : rules.internal()) {
+            String prefix = RequestPath.bytesOf(internal.path());
+            if (RequestPath.isWithin(path, prefix, false)
+                    || passesThrough(places, internal.location().orElse(root.locate(prefix)))) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Returns whether {@code no-scripts-in} keeps a script from running. */
+    boolean forbidsScript(Entry script) throws IOException {
+        if (rules.noScriptsIn().isEmpty()) {
+            return false;
+        }
+        List<Place> places = root.trace(script);
+        for (String directory : rules.noScriptsIn()) {
+            boolean anyDepth = !directory.isEmpty() && !directory.startsWith("/");
+            String path = (anyDepth ? "/" : "") + RequestPath.bytesOf(directory);
+            if (RequestPath.isWithin(script.path(), path, true) || passesThrough(places, root.locate(path))) {
+                return true;
+            }
+            if (anyDepth
+                    && (isBelow(script.path(), path)
+                            || places.stream().anyMatch(place -> isBelow(root.relativize(place.file()), path)))) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private static boolean isBelow(String path, String directory) {
+        return path.toLowerCase(Locale.ROOT).contains(directory.toLowerCase(Locale.ROOT) + "/");
+    }
+
+    /** Returns whether one of the places is in {@code directory}, unless that directory contains the whole site. */
+    private boolean passesThrough(List<Place> places, Path directory) {
+        try {
+            Path real = directory.toRealPath();
+            return !root.locate("/").startsWith(real)
+                    && places.stream().anyMatch(place -> place.file().startsWith(real));
+        } catch (IOException unreachable) {
+            return false;
+        }
+    }
+
+    /** Returns whether an {@code .htaccess} file denies access. The file that was asked for need not exist. */
+    boolean isDenied(List<Place> places) {
+        String finalName = places.get(places.size() - 1).name();
+        for (Place place : places) {
+            if (root.contains(place.file())
+                    && htaccess(place.directory()).denies(place.isDirectoryLink() ? finalName : place.name())) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Returns the rules of a directory together with the rules that it inherits. */
+    private Htaccess htaccess(Path directory) {
+        Deque<Path> unread = new ArrayDeque<>();
+        Optional<Path> next = Optional.of(directory);
+        while (next.isPresent() && !remembered.containsKey(next.get())) {
+            unread.push(next.get());
+            next = root.parent(next.get());
+        }
+        Htaccess access = next.map(remembered::get).orElse(Htaccess.NONE);
+        for (Path each : unread) {
+            try {
+                access = access.with(HtaccessParser.read(each).access());
+            } catch (IOException e) {
+                root.report(FilesProblem.HTACCESS_UNREADABLE.of(PathText.printable(each), IoErrorText.text(e)));
+                access = Htaccess.BROKEN;
+            }
+            if (remembered.size() < MAX_REMEMBERED) {
+                remembered.put(each, access);
+            }
+        }
+        return access;
+    }
+}

@@ -1,0 +1,117 @@
+package io.scrimplb.app.files.server;
+
+import io.scrimplb.app.files.server.DocumentRoot.Entry;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.attribute.FileTime;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.zip.CRC32;
+import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Computes the {@link Validators} of files. Thread-safe.
+ *
+ * <p>The size and modification time do not identify a version, because reproducible builds give every release the same
+ * time. The inode does, but differs between machines that serve the same files. So the ETag contains a checksum.
+ */
+final class FileVersions {
+
+    /** Files up to this size are always read completely. Larger files are sampled, and their time is added. */
+    static final long CHECKSUM_BYTES = 1 << 20;
+
+    /** Replaces {@link #CHECKSUM_BYTES} for a file whose time is a whole second, as the times that builds set are. */
+    static final long FIXED_TIME_CHECKSUM_BYTES = 32 << 20;
+
+    /** Maximum number of remembered checksums, at about 150 bytes each. The least recently used is dropped. */
+    static final int MAX_CHECKSUMS = 4096;
+
+    private static final int BLOCK_BYTES = 16 * 1024;
+    private static final int SAMPLES = 8;
+
+    /** Two writes within this period can get the same timestamp, because some file systems round to two seconds. */
+    private static final Duration TIMESTAMP_PRECISION = Duration.ofMillis(2_100);
+
+    /** Identifies the contents of a file on this machine. Programs cannot set the time of the last inode change. */
+    private record Stamp(@Nullable Object inode, Instant changed) {}
+
+    private final InstantSource clock;
+
+    // Guarded by this. The lock is never held during disk I/O.
+    private final Map<Stamp, Long> checksums = new LinkedHashMap<>(16, 0.75f, true);
+
+    FileVersions(InstantSource clock) {
+        this.clock = clock;
+    }
+
+    /**
+     * Returns the validators of an open file. Blocks.
+     *
+     * @param encoding the encoding of a precompressed file. It gives the tag a suffix such as {@code .gzip}, which
+     *     deliberately differs from {@code -gzip}, the suffix for responses compressed by a load balancer
+     */
+    Validators of(Entry entry, FileChannel file, long size, Optional<String> encoding) throws IOException {
+        Map<String, Object> current = Files.readAttributes(entry.real(), "unix:ctime,fileKey");
+        Instant changed = ((FileTime) Objects.requireNonNull(current.get("ctime"))).toInstant();
+        Stamp stamp = new Stamp(current.get("fileKey"), changed);
+        boolean settled = Objects.equals(stamp.inode(), entry.attributes().fileKey())
+                && changed.plus(TIMESTAMP_PRECISION).isBefore(clock.instant());
+
+        Instant modified = entry.attributes().lastModifiedTime().toInstant();
+        boolean wholeSecond = modified.getNano() == 0;
+        boolean sampled = size > (wholeSecond ? FIXED_TIME_CHECKSUM_BYTES : CHECKSUM_BYTES);
+        Long checksum = settled ? remembered(stamp) : null;
+        if (checksum == null) {
+            checksum = checksum(file, size, sampled);
+            if (settled) {
+                remember(stamp, checksum);
+            }
+        }
+
+        boolean placeholder = Validators.isPlaceholder(modified.getEpochSecond());
+        String tag = Long.toHexString(size) + "-" + Long.toHexString(checksum);
+        if (sampled) {
+            Instant time = placeholder ? changed : modified;
+            tag += "-" + Long.toHexString(time.getEpochSecond()) + "." + Integer.toHexString(time.getNano());
+        }
+        boolean setByWrite =
+                !wholeSecond || Duration.between(modified, changed).abs().compareTo(TIMESTAMP_PRECISION) < 0;
+        return new Validators(
+                '"' + tag + encoding.map("."::concat).orElse("") + '"',
+                modified.getEpochSecond(),
+                setByWrite && !placeholder);
+    }
+
+    private synchronized @Nullable Long remembered(Stamp stamp) {
+        return checksums.get(stamp);
+    }
+
+    private synchronized void remember(Stamp stamp, long checksum) {
+        checksums.put(stamp, checksum);
+        if (checksums.size() > MAX_CHECKSUMS) {
+            checksums.remove(checksums.keySet().iterator().next());
+        }
+    }
+
+    /** Combines two CRCs into 64 bits. Processors compute them much faster than a cryptographic hash. */
+    private static long checksum(FileChannel file, long size, boolean sampled) throws IOException {
+        CRC32 high = new CRC32();
+        CRC32C low = new CRC32C();
+        ByteBuffer block = ByteBuffer.allocate((int) Math.min(size, BLOCK_BYTES));
+        long blocks = sampled ? SAMPLES : (size + BLOCK_BYTES - 1) / BLOCK_BYTES;
+        for (long i = 0; i < blocks; i++) {
+            file.read(block.clear(), sampled ? (size - BLOCK_BYTES) * i / (SAMPLES - 1) : i * BLOCK_BYTES);
+            high.update(block.flip());
+            low.update(block.rewind());
+        }
+        return (high.getValue() << Integer.SIZE) | low.getValue();
+    }
+}

@@ -1,0 +1,297 @@
+package io.scrimplb.app.files.server;
+
+import io.scrimplb.app.files.server.Htaccess.Check;
+import io.scrimplb.app.files.server.Htaccess.Rule;
+import io.scrimplb.proxy.http.RequestPath;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.regex.PatternSyntaxException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads the access rules of an {@code .htaccess} file. A rule that depends on the client or the request is only noted
+ * as ignored: it neither closes a directory nor opens a closed one.
+ */
+final class HtaccessParser {
+
+    static final String FILE_NAME = ".htaccess";
+
+    /** Maximum size of a file. Security plugins write block lists of a few thousand lines. */
+    static final int MAX_BYTES = 512 * 1024;
+
+    static final int MAX_NESTING = 16;
+    private static final int MAX_PATTERN_CHARS = 1024;
+    private static final int MAX_WORDS = 64;
+    private static final int MAX_IGNORED_LINES = 10;
+
+    private static final String BYTE_ORDER_MARK = RequestPath.bytesOf("\uFEFF");
+    private static final Pattern WORD = Pattern.compile("\"([^\"]*+)\"|'([^']*+)'|(\\S++)");
+    private static final Pattern REFUSING_FLAG = Pattern.compile("[\\[,](f|forbidden|r=40[134])[,\\]]");
+    private static final Set<String> EVERY_PATH = Set.of("^", ".", ".*", "^.*", "^.*$", "(.*)", "^(.*)$");
+
+    /** @param ignoredLines the numbers of the first lines that restrict access in a way that is not enforced */
+    record Result(Htaccess access, List<Integer> ignoredLines) {}
+
+    /** Who passes a check, from the most to the least restrictive. */
+    private enum Audience {
+        NOBODY,
+        SOME,
+        EVERYBODY
+    }
+
+    /** The directives that apply to a whole directory, or to the names that one {@code <Files>} section matches. */
+    private static final class Section {
+        Audience allowed = Audience.NOBODY;
+        Audience denied = Audience.NOBODY;
+        boolean deniesByDefault;
+        boolean satisfyAny;
+
+        /** Evaluates {@code Order}, {@code Allow} and {@code Deny}. */
+        Audience audience() {
+            if (deniesByDefault) {
+                return denied == Audience.EVERYBODY ? Audience.NOBODY : allowed;
+            }
+            return denied == Audience.EVERYBODY || allowed == Audience.EVERYBODY ? allowed : Audience.SOME;
+        }
+    }
+
+    private final Iterator<String> lines;
+    private final boolean includeLegacy;
+    private final List<Rule> rules = new ArrayList<>();
+    private final List<Integer> ignoredLines = new ArrayList<>();
+    private int lineNumber;
+    private int nesting;
+    private boolean skippedLegacy;
+    private boolean sawRewrite;
+
+    private HtaccessParser(String text, boolean includeLegacy) {
+        this.lines = text.lines().iterator();
+        this.includeLegacy = includeLegacy;
+    }
+
+    /**
+     * Reads the file in {@code directory}, if there is one. The file may be a symlink to any place, as it is in Debian's
+     * packages, so its text must never appear in a message.
+     *
+     * @throws IOException if the file is unreadable or exceeds a limit
+     */
+    static Result read(Path directory) throws IOException {
+        Path file = directory.resolve(FILE_NAME);
+        if (Files.notExists(file, LinkOption.NOFOLLOW_LINKS)) {
+            return new Result(Htaccess.NONE, List.of());
+        }
+        BasicFileAttributes attributes = Files.readAttributes(file, BasicFileAttributes.class);
+        if (!attributes.isRegularFile() || attributes.size() > MAX_BYTES) {
+            throw new IOException("not a regular file of at most " + MAX_BYTES / 1024 + " KiB");
+        }
+        String text;
+        try (InputStream in = Files.newInputStream(file)) {
+            text = new String(in.readNBytes((int) attributes.size()), StandardCharsets.ISO_8859_1)
+                    .replace(BYTE_ORDER_MARK, "");
+        }
+        HtaccessParser parser = new HtaccessParser(text, false);
+        parser.readSection(null);
+        if (parser.skippedLegacy && parser.rules.isEmpty() && parser.ignoredLines.isEmpty()) {
+            // The file has rules only for Apache 2.2, but they still show what its author wants.
+            parser = new HtaccessParser(text, true);
+            parser.readSection(null);
+        }
+        return new Result(new Htaccess(parser.rules, false), parser.ignoredLines);
+    }
+
+    private void readSection(@Nullable Pattern names) throws IOException {
+        Section section = new Section();
+        Audience required = combine(readBlock(section, false), false);
+        Audience allowed = section.audience();
+        if (section.satisfyAny) {
+            allowed = required == null ? allowed : wider(required, allowed);
+            required = allowed;
+        }
+        addRule(names, Check.REQUIRE, required);
+        addRule(names, Check.ALLOW_DENY, allowed);
+    }
+
+    private void addRule(@Nullable Pattern names, Check check, @Nullable Audience audience) throws IOException {
+        if (audience != null && audience != Audience.SOME) {
+            rules.add(new Rule(names, check, audience == Audience.NOBODY));
+        }
+        if (rules.size() > Htaccess.MAX_RULES) {
+            throw new IOException("more than " + Htaccess.MAX_RULES + " access rules");
+        }
+    }
+
+    /**
+     * Reads up to the closing tag of the current block, and returns the audiences of its {@code Require} directives.
+     *
+     * @param conditional whether the block applies only to some requests
+     */
+    private List<Audience> readBlock(Section section, boolean conditional) throws IOException {
+        if (++nesting > MAX_NESTING) {
+            throw new IOException("sections are nested more than " + MAX_NESTING + " deep");
+        }
+        List<Audience> required = new ArrayList<>();
+        while (lines.hasNext()) {
+            String line = nextLine();
+            if (line.startsWith("</")) {
+                if (nesting > 1) {
+                    break;
+                }
+            } else if (line.startsWith("<")) {
+                int end = line.lastIndexOf('>');
+                required.addAll(readContainer(words(end < 0 ? line : line.substring(0, end)), section, conditional));
+            } else if (!line.isEmpty() && !line.startsWith("#")) {
+                readDirective(words(line.toLowerCase(Locale.ROOT)), section, conditional, required);
+            }
+        }
+        nesting--;
+        return required;
+    }
+
+    private List<Audience> readContainer(List<String> words, Section section, boolean conditional) throws IOException {
+        String tag = words.get(0).toLowerCase(Locale.ROOT);
+        String argument = String.join("", words.subList(1, words.size()));
+        switch (tag) {
+            case "<ifmodule", "<ifversion" -> {
+                // All modules count as loaded, and the version counts as 2.4.
+                boolean legacy = argument.matches("!(mod_)?(authz_|access|version).*|(<|!>).*|=*2\\.[0-2].*");
+                if (legacy ? includeLegacy : !argument.startsWith("!")) {
+                    return readBlock(section, conditional);
+                }
+                skippedLegacy |= legacy;
+                int ignoredBefore = ignoredLines.size();
+                readBlock(new Section(), true);
+                ignoredLines.subList(ignoredBefore, ignoredLines.size()).clear();
+            }
+            case "<requireall", "<requireany" -> {
+                Audience audience = combine(readBlock(section, conditional), tag.equals("<requireall"));
+                return audience == null ? List.of() : List.of(audience);
+            }
+            case "<files", "<filesmatch" -> {
+                Pattern names = pattern(words.get(words.size() - 1), tag.equals("<filesmatch") || words.size() > 2);
+                if (conditional || names == null) {
+                    readBlock(new Section(), true);
+                } else {
+                    readSection(names);
+                }
+            }
+            default -> readBlock(section, true);
+        }
+        return List.of();
+    }
+
+    private void readDirective(List<String> words, Section section, boolean conditional, List<Audience> required) {
+        String arguments = String.join(" ", words.subList(1, words.size()));
+        Audience named = !conditional && words.contains("all") ? Audience.EVERYBODY : Audience.SOME;
+        switch (words.get(0)) {
+            case "require" -> {
+                boolean granted = arguments.equals("all granted");
+                boolean denied = arguments.equals("all denied");
+                ignoreIf(!granted && (conditional || !denied));
+                if (!conditional) {
+                    required.add(denied ? Audience.NOBODY : granted ? Audience.EVERYBODY : Audience.SOME);
+                }
+            }
+            case "allow" -> {
+                section.allowed = wider(section.allowed, named);
+                ignoreIf(!words.contains("all"));
+            }
+            case "deny" -> {
+                section.denied = wider(section.denied, named);
+                ignoreIf(named == Audience.SOME);
+            }
+            case "order" ->
+                section.deniesByDefault = conditional ? section.deniesByDefault : !arguments.startsWith("deny");
+            case "satisfy" -> section.satisfyAny = !conditional && arguments.equals("any");
+            case "rewritecond" -> sawRewrite = true;
+            case "rewriterule" -> {
+                boolean refuses =
+                        words.size() > 3 && REFUSING_FLAG.matcher(words.get(3)).find();
+                if (refuses && !conditional && !sawRewrite && EVERY_PATH.contains(words.get(1))) {
+                    section.deniesByDefault = true;
+                    section.denied = Audience.EVERYBODY;
+                } else {
+                    ignoreIf(refuses);
+                }
+                sawRewrite = true;
+            }
+            // Rules for hidden names such as .git are not worth reporting, because those names are never served.
+            case "redirect", "redirectmatch" -> ignoreIf(arguments.matches("40[134] (?!/\\\\\\.).*"));
+            case "php_flag", "php_value" -> ignoreIf(arguments.matches("engine (off|0)"));
+            case "removehandler" -> ignoreIf(arguments.contains("php"));
+            case "sethandler" -> ignoreIf(arguments.matches("none|default-handler"));
+            case "sslrequire", "sslrequiressl" -> ignoreIf(true);
+            default -> {}
+        }
+    }
+
+    private void ignoreIf(boolean ignored) {
+        if (ignored && ignoredLines.size() < MAX_IGNORED_LINES) {
+            ignoredLines.add(lineNumber);
+        }
+    }
+
+    private static Audience wider(Audience first, Audience second) {
+        return first.compareTo(second) > 0 ? first : second;
+    }
+
+    /** Returns who meets all or any of the requirements, or null if there are none. */
+    private static @Nullable Audience combine(List<Audience> required, boolean all) {
+        if (required.isEmpty()) {
+            return null;
+        }
+        return all ? Collections.min(required) : Collections.max(required);
+    }
+
+    /** Returns the next line, joined with its continuation lines. */
+    private String nextLine() {
+        StringBuilder joined = new StringBuilder();
+        boolean continues = true;
+        while (continues && lines.hasNext()) {
+            String line = lines.next();
+            lineNumber++;
+            continues = line.endsWith("\\");
+            joined.append(line, 0, line.length() - (continues ? 1 : 0));
+        }
+        return joined.toString().strip();
+    }
+
+    /** Splits a line into words, up to a trailing comment, and removes their quotes. */
+    private static List<String> words(String line) {
+        List<String> words = new ArrayList<>();
+        Matcher word = WORD.matcher(line);
+        while (words.size() < MAX_WORDS && word.find() && line.charAt(word.start()) != '#') {
+            words.add(word.group(3) != null ? word.group() : line.substring(word.start() + 1, word.end() - 1));
+        }
+        return words;
+    }
+
+    /** Compiles a regular expression or a shell wildcard. Returns null if it is invalid or too long. */
+    private static @Nullable Pattern pattern(String text, boolean isRegex) {
+        if (text.length() > MAX_PATTERN_CHARS) {
+            return null;
+        }
+        String regex = text;
+        if (!isRegex) {
+            String escaped = text.replaceAll("[.+(){}|$\\\\]", "\\\\$0");
+            regex = "^" + escaped.replace("*", ".*").replace('?', '.').replace("[!", "[^") + "\\z";
+        }
+        try {
+            return Pattern.compile(regex, Pattern.DOTALL);
+        } catch (PatternSyntaxException invalid) {
+            return null;
+        }
+    }
+}

@@ -1,0 +1,96 @@
+package io.scrimplb.app.files.server;
+
+import io.scrimplb.app.core.config.LocalTarget;
+import io.scrimplb.app.core.config.PathText;
+import io.scrimplb.app.files.catalogue.FilesProblem;
+import io.scrimplb.app.files.server.DocumentRoot.Entry;
+import io.scrimplb.app.model.problem.Problem;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Queue;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * Searches the public directories of a site for {@code scrimp doctor}, starting at the top. It finds access rules that
+ * are ignored, unreadable {@code .htaccess} files, and links to directories that are not followed.
+ */
+final class SiteSurvey {
+    static final int MAX_FINDINGS = 50;
+    private static final int MAX_NAMES_PER_DIRECTORY = 10_000;
+
+    /** Maximum total length of the paths of all directories, which limits memory. It suffices for about 10,000. */
+    private static final int MAX_PATH_CHARS = 1_000_000;
+
+    private final Set<Problem> findings = new LinkedHashSet<>();
+    private final Set<Object> seenInodes = new HashSet<>();
+    private final Queue<String> pending = new ArrayDeque<>(List.of("/"));
+    private final DocumentRoot root;
+    private final Resolver resolver;
+    private int pathChars;
+    private boolean incomplete;
+
+    private SiteSurvey(LocalTarget.Directory settings) throws IOException {
+        this.root = new DocumentRoot(settings, findings::add);
+        this.resolver = new Resolver(settings, root);
+    }
+
+    /** Blocks for up to about {@code limit}. A missing directory has no findings, because it is reported elsewhere. */
+    static List<Problem> run(LocalTarget.Directory settings, Duration limit) {
+        long start = System.nanoTime();
+        SiteSurvey survey;
+        try {
+            survey = new SiteSurvey(settings);
+        } catch (IOException unavailable) {
+            return List.of();
+        }
+        while (!survey.pending.isEmpty()
+                && survey.findings.size() < MAX_FINDINGS
+                && System.nanoTime() - start < limit.toNanos()) {
+            try {
+                survey.visit(survey.pending.remove());
+            } catch (IOException ignored) {
+                // A directory that this process cannot read is not served either.
+            }
+        }
+        if (survey.incomplete || !survey.pending.isEmpty()) {
+            survey.findings.add(FilesProblem.HTACCESS_SEARCH_INCOMPLETE.of(settings.label()));
+        }
+        return List.copyOf(survey.findings);
+    }
+
+    private void visit(String path) throws IOException {
+        Entry directory = root.find(path).orElse(null);
+        if (directory == null
+                || !resolver.maySend(directory)
+                || !seenInodes.add(directory.attributes().fileKey())) {
+            return;
+        }
+        Path real = directory.real();
+        List<Integer> lines = HtaccessParser.read(real).ignoredLines();
+        if (!lines.isEmpty()) {
+            String numbers = lines.stream().map(String::valueOf).collect(Collectors.joining(", "));
+            findings.add(FilesProblem.HTACCESS_RULES_IGNORED.of(
+                    PathText.printable(real), (lines.size() == 1 ? "line " : "lines ") + numbers));
+        }
+        List<String> names = root.names(directory, MAX_NAMES_PER_DIRECTORY);
+        incomplete |= names.size() == MAX_NAMES_PER_DIRECTORY;
+        for (String name : names) {
+            String child = path + name + "/";
+            if (!DocumentRoot.isHidden(child) && Files.isDirectory(root.locate(child))) {
+                pathChars += child.length();
+                if (pathChars > MAX_PATH_CHARS) {
+                    incomplete = true;
+                    return;
+                }
+                pending.add(child);
+            }
+        }
+    }
+}
