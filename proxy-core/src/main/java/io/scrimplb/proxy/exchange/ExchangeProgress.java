@@ -127,7 +127,7 @@ final class ExchangeProgress {
     }
 
     private boolean mayStayPaused(ClientStream client, long pausedNanos) {
-        return pause != null && !attempt.mustFreeEndpoint() && pause.permits(client, pausedNanos);
+        return pause != null && !attempt.mustFreeEndpoint() && pause.permits(pausedNanos, client.bytesTaken());
     }
 
     /**

@@ -45,8 +45,8 @@ public final class PauseAllowance {
     }
 
     /** Like {@link #permits(long)}, but also requires that the client has accepted the start of the response. */
-    public boolean permits(ClientStream stream, long pausedNanos) {
-        return stream.bytesTaken() >= MIN_TAKEN_BYTES && permits(pausedNanos);
+    public boolean permits(long pausedNanos, long takenBytes) {
+        return takenBytes >= MIN_TAKEN_BYTES && permits(pausedNanos);
     }
 
     /** Returns whether the pause may continue. Call this at every sweep once the idle timeout has expired. */

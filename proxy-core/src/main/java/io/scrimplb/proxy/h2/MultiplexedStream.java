@@ -143,7 +143,7 @@ public abstract class MultiplexedStream implements ClientStream {
 
     /** Returns whether the response may stay unread although the idle timeout has expired. */
     final boolean mayStayPaused(long pausedNanos) {
-        return pause != null && pause.permits(this, pausedNanos);
+        return pause != null && pause.permits(pausedNanos, bytesTaken());
     }
 
     @Override

@@ -10,6 +10,7 @@ import io.scrimplb.proxy.health.BlockedWorkerDetector;
 import io.scrimplb.proxy.health.Liveness;
 import io.scrimplb.proxy.health.Outcome;
 import io.scrimplb.proxy.health.Standing;
+import io.scrimplb.proxy.telemetry.EndpointFact;
 import io.scrimplb.proxy.tls.EndpointTlsException;
 import io.scrimplb.proxy.transport.ConnectFailures;
 import io.scrimplb.proxy.transport.HostSilence;
@@ -409,11 +410,13 @@ public final class Attempt {
             return false;
         }
         EndpointState state = current.state();
-        if (state.retired() || state.health().isExcluded()) {
+        if (state.retired() || state.health().isExcluded() || state.health().has(EndpointFact.LEAVING)) {
             return true;
         }
-        // A child load balancer protects the workers of its own endpoints.
-        if (current.isChild() || upstream.health().timeouts().tunnelIdle().isPresent()) {
+        // A child load balancer protects the workers behind it, and so does a file server that runs an index script.
+        if (current.isChild()
+                || current.mayChangePath()
+                || upstream.health().timeouts().tunnelIdle().isPresent()) {
             return false;
         }
         return !current.fit()
