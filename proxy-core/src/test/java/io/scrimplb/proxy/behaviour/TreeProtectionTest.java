@@ -1,5 +1,10 @@
 package io.scrimplb.proxy.behaviour;
 
+import io.scrimplb.proxy.filter.BodyLimitFilter;
+import io.scrimplb.proxy.filter.ParsedRequest;
+import io.scrimplb.proxy.filter.RequestFilter;
+import io.scrimplb.proxy.http.ScriptContext;
+
 import static io.scrimplb.proxy.behaviour.ConditionTest.when;
 import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -56,6 +61,8 @@ class TreeProtectionTest {
 
     private final List<String> received = new CopyOnWriteArrayList<>();
     private final List<ProxyEngine> children = new ArrayList<>();
+ private final List<String> contexts = new CopyOnWriteArrayList<>();
+ private boolean runsScripts;
 
     @Test
     void theApplicationGetsNeitherTheQuestionNorAProtectedRequest() throws IOException {
@@ -215,6 +222,34 @@ class TreeProtectionTest {
         assertThat(received).containsExactly("a /y");
     }
 
+    @Test
+    void aScriptBehindAChildLearnsWhatBothLoadBalancersKnowAndNothingThatTheClientClaims() throws IOException {
+        RequestFilter login = request -> {
+            ParsedRequest.of(request).setUser("Basic", "anna b%41");
+            return null;
+        };
+        runsScripts = true;
+        start(List.of(login, new BodyLimitFilter(10), rewrite("/a", "/")), child("a", ASK, rewrite("/b", "/c")));
+
+        RawClient client = parent.client().head("GET /a/b/x HTTP/1.0", "Host: a.test", "Scrimp-Cgi: HTTP/9 1 ::1 true Basic root /x /y true");
+
+        assertThat(client.response().status()).isEqualTo(200);
+        assertThat(contexts).hasSize(1);
+        ScriptContext context = ScriptContext.parse(contexts.get(0));
+        assertThat(context.protocol()).isEqualTo("HTTP/1.0");
+        assertThat(context.bodyLimited()).isTrue();
+        assertThat(context.user()).isEqualTo(new ScriptContext.User("Basic", "anna b%41"));
+        assertThat(context.mount()).isEqualTo(new ScriptContext.Mount("/a/b", "/c", false));
+    }
+
+    @Test
+    void anApplicationWithoutScriptsGetsNoScriptContext() throws IOException {
+        start(List.of(), child("a", ASK));
+
+        assertThat(status("/")).isEqualTo(200);
+        assertThat(contexts).isEmpty();
+    }
+
     private static List<Replacement> replacements(int count) {
         return IntStream.range(0, count)
                 .mapToObj(i -> new Replacement("/old" + i, "/new", false))
@@ -248,7 +283,7 @@ class TreeProtectionTest {
     private HttpEndpoint recorder(String name) {
         return parent.with(HttpEndpoint.start(exchange -> {
             if (!exchange.head().all("X-Forwarded-For").isEmpty()) {
-                received.add(name + " " + exchange.target());
+                received.add(name + " " + exchange.target()); contexts.addAll(exchange.head().all(ScriptContext.HEADER));
             }
             exchange.send(200, name);
         }));
@@ -267,8 +302,7 @@ class TreeProtectionTest {
                         List.of(new UpstreamSpec(
                                         "app",
                                         BalancePolicy.ROUND_ROBIN,
-                                        List.of(new EndpointSpec(
-                                                "backend", recorder(name).address(), 100, false)))
+                                        List.of(backend(name)))
                                 .with(PATIENT)
                                 .with(filters)),
                         LimitSpec.defaults(),
@@ -276,6 +310,11 @@ class TreeProtectionTest {
                         List.of())))
                 .isEmpty();
         return endpointAsChild(child.boundListeners().get("parents"), announced);
+    }
+
+    private EndpointSpec backend(String name) {
+        Optional<LocalContent> content = runsScripts ? Optional.of(new LocalContent("site", List.of(), Optional.empty(), true)) : Optional.empty();
+        return new EndpointSpec("backend", recorder(name).address(), 100, false, false, AdminState.ENABLED, "", Optional.empty(), Optional.empty(), "", content);
     }
 
     private static EndpointSpec endpointAsChild(InetSocketAddress address, Optional<Rewrites> announced) {

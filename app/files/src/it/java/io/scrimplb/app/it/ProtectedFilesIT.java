@@ -76,7 +76,7 @@ class ProtectedFilesIT {
         softly.assertThat(ask("GET /admin/", "index.test").status()).isEqualTo(401);
         softly.assertThat(ask("GET /admin/", "index.test", PASSWORD).body()).isEqualTo("/admin/index.php for anna 0");
         softly.assertThat(ask("GET /other", "index.test").body()).isEqualTo("/index.php for nobody 0");
-        softly.assertThat(ask("GET /v1/other", "index.test", PASSWORD).body()).isEqualTo("/index.php for anna 0");
+        softly.assertThat(ask("GET /v1/other", "index.test", PASSWORD).body()).isEqualTo("/v1/index.php for anna 0");
 
         Reply preflight = ask("OPTIONS /admin.php", "cors.test", "Access-Control-Request-Method: GET");
         softly.assertThat(preflight.status()).isEqualTo(200);

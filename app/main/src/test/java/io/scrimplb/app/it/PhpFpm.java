@@ -14,7 +14,7 @@ final class PhpFpm {
             [test]
             listen = %1$s/fpm.sock
             pm = static
-            pm.max_children = 3
+            pm.max_children = 5
             php_admin_value[max_execution_time] = 0
             """;
 

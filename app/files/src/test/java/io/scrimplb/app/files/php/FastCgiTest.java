@@ -1,4 +1,4 @@
-package io.scrimplb.app.files.server;
+package io.scrimplb.app.files.php;
 
 import static io.scrimplb.app.routing.local.RawHttp.ask;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
@@ -35,7 +35,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The test plays php-fpm, so that it decides when each byte comes. The real one is in WordPressIT. */
+/** The test plays php-fpm, so that it decides when each byte comes. The real one is in PhpIT. */
 final class FastCgiTest {
 
     @TempDir
@@ -62,65 +62,10 @@ final class FastCgiTest {
         php.close();
     }
 
-    /** A request as php-fpm gets it. */
-    private final class Run implements AutoCloseable {
-        final Socket socket = php.accept();
-        final Map<String, String> variables = new HashMap<>();
-        final StringBuilder body = new StringBuilder();
-
-        Run() throws IOException {
-            DataInputStream in = new DataInputStream(socket.getInputStream());
-            for (boolean more = true; more; ) {
-                int type = in.readInt() >> 16 & 0xff;
-                ByteBuffer content = ByteBuffer.wrap(in.readNBytes(in.readInt() >>> 16));
-                more = type != 5 || content.hasRemaining();
-                while (type == 4 && content.hasRemaining()) {
-                    int name = length(content);
-                    int value = length(content);
-                    variables.put(text(content, name), text(content, value));
-                }
-                body.append(type == 5 ? text(content, content.remaining()) : "");
-            }
-        }
-
-        private static int length(ByteBuffer in) {
-            return in.get(in.position()) < 0 ? in.getInt() & Integer.MAX_VALUE : in.get();
-        }
-
-        private static String text(ByteBuffer in, int length) {
-            byte[] bytes = new byte[length];
-            in.get(bytes);
-            return new String(bytes, ISO_8859_1);
-        }
-
-        void print(String output) throws IOException {
-            record(6, output);
-        }
-
-        void finish(String output) throws IOException {
-            print(output);
-            record(3, "\0".repeat(8));
-        }
-
-        void record(int type, String content) throws IOException {
-            ByteBuffer record = ByteBuffer.allocate(8 + content.length() + 3);
-            record.put(new byte[] {1, (byte) type, 0, 1})
-                    .putShort((short) content.length())
-                    .put(new byte[] {3, 0});
-            socket.getOutputStream()
-                    .write(record.put(content.getBytes(ISO_8859_1)).array());
-        }
-
-        @Override
-        public void close() throws IOException {
-            socket.close();
-        }
-    }
-
     private Map<String, String> variables(String request, String... headers) throws IOException {
         try (RawHttp client = new RawHttp(port)) {
             client.begin(request, headers);
-            try (Run run = new Run()) {
+            try (ScriptRun run = new ScriptRun(php)) {
                 return run.variables;
             }
         }
@@ -163,7 +108,7 @@ final class FastCgiTest {
         assertThat(variables("PUT /2030/hello/?p=1"))
                 .containsEntry("SCRIPT_NAME", "/index.php")
                 .containsEntry("REQUEST_URI", "/2030/hello/?p=1")
-                .doesNotContainKeys("PATH_INFO", "HTTPS");
+                .containsEntry("PATH_INFO", "").doesNotContainKey("HTTPS");
         assertThat(variables("GET /")).containsEntry("SCRIPT_NAME", "/index.php");
         assertThat(variables("GET /missing.php")).containsEntry("SCRIPT_NAME", "/index.php");
         site.write("sub/.git/hook.php", "");
@@ -184,7 +129,7 @@ final class FastCgiTest {
         try (RawHttp client = new RawHttp(port)) {
             client.begin("POST /upload", "Transfer-Encoding: chunked", "Cookie: " + "c".repeat(5_000));
             client.send(Integer.toHexString(large.length()) + "\r\n" + large + "\r\n3\r\nend\r\n0\r\n\r\n");
-            try (Run run = new Run()) {
+            try (ScriptRun run = new ScriptRun(php)) {
                 assertThat(run.variables)
                         .containsEntry("REQUEST_URI", "/upload")
                         .containsEntry("CONTENT_LENGTH", "1000003");
@@ -198,12 +143,12 @@ final class FastCgiTest {
     }
 
     @Test
-    void outputIsPassedOnAtOnceAndOnlyAsFastAsTheClientReads() throws Exception {
+    void unbufferedOutputIsPassedOnAtOnceAndOnlyAsFastAsTheClientReads() throws Exception {
         try (RawHttp client = new RawHttp(port)) {
             client.begin("GET /");
-            try (Run run = new Run()) {
+            try (ScriptRun run = new ScriptRun(php)) {
                 run.print("Status: 201 Cre");
-                run.print("ated\r\n\r\nfirst");
+                run.print("ated\r\nX-Accel-Buffering: no\r\n\r\nfirst");
                 assertThat(client.head().status()).isEqualTo(201);
                 assertThat(client.chunk()).isEqualTo("first");
 
@@ -237,7 +182,7 @@ final class FastCgiTest {
     void aResponseEndsAtItsLengthWhileTheScriptGoesOn() throws IOException {
         try (RawHttp client = new RawHttp(port)) {
             client.begin("GET /");
-            try (Run run = new Run()) {
+            try (ScriptRun run = new ScriptRun(php)) {
                 run.print("Content-Length: 2\r\n\r\nokHTTP/1.1 200 OK\r\n\r\n");
                 assertThat(client.reply().body()).isEqualTo("ok");
                 assertThat(client.ask("GET /inside").body()).isEqualTo("b");
@@ -249,18 +194,18 @@ final class FastCgiTest {
     void aScriptThatDiesGives502OrACutResponseAndIsNotRunAgain() throws IOException {
         try (RawHttp client = new RawHttp(port)) {
             client.begin("GET /silent");
-            new Run().close();
+            new ScriptRun(php).close();
             assertThat(client.reply().status()).isEqualTo(502);
 
             client.begin("GET /garbage");
-            try (Run run = new Run()) {
+            try (ScriptRun run = new ScriptRun(php)) {
                 assertThat(run.variables).containsEntry("REQUEST_URI", "/garbage");
                 run.print("no header\r\n\r\n");
                 assertThat(client.reply().status()).isEqualTo(502);
             }
 
             client.begin("GET /half");
-            try (Run run = new Run()) {
+            try (ScriptRun run = new ScriptRun(php)) {
                 assertThat(run.variables).containsEntry("REQUEST_URI", "/half");
                 run.print("Content-Type: text/plain\r\n\r\nhalf");
             }
@@ -273,7 +218,7 @@ final class FastCgiTest {
     void aResponseHeadThatIsTooLongGives502AndNothingOfItIsSent() throws IOException {
         try (RawHttp client = new RawHttp(port)) {
             client.begin("GET /");
-            try (Run run = new Run()) {
+            try (ScriptRun run = new ScriptRun(php)) {
                 run.print("Set-Cookie: a=1\r\nX-Long: " + "x".repeat(60_000));
                 run.print("x".repeat(6_000) + "\r\n\r\nbody");
 
@@ -319,7 +264,7 @@ final class FastCgiTest {
     void aClientThatLeavesFreesItsScript() throws IOException {
         RawHttp client = new RawHttp(port);
         client.begin("GET /");
-        try (Run run = new Run()) {
+        try (ScriptRun run = new ScriptRun(php)) {
             client.close();
 
             assertThat(run.socket.getInputStream().read()).isEqualTo(-1);

@@ -1,0 +1,187 @@
+package io.scrimplb.app.it;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.testing.LocalHttp;
+import io.scrimplb.testing.Part;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+import static io.scrimplb.testing.Patience.PATIENCE;
+import io.scrimplb.app.routing.local.RawHttp.Reply;
+import io.scrimplb.app.routing.local.RawHttp;
+import io.scrimplb.proxy.ProxyServer;
+
+/** Runs scripts on a real php-fpm with five workers, served by a load balancer and by a backend. */
+class PhpIT {
+    private static final int WORKERS = 5;
+    private static final int DOWNLOAD_BYTES = 16_000_000;
+
+    private static final String SCRIPT = """
+            <?php
+            if (isset($_GET['download'])) {
+                for ($i = 0; $i < 160; $i++) echo str_repeat('x', 100000);
+            } elseif (isset($_GET['stream'])) {
+                while (ob_get_level()) ob_end_flush();
+                echo 'first';
+                flush();
+                while (!file_exists(__DIR__ . '/continue')) usleep(1000);
+                echo 'second';
+            } elseif (isset($_GET['send'])) {
+                header('X-Accel-Redirect: ' . $_GET['send']);
+            } elseif (isset($_GET['show'])) {
+                echo implode(' ', array_map(fn($name) => $_SERVER[$name] ?? '-', explode(',', $_GET['show'])));
+            } else {
+                echo 'received ', strlen(file_get_contents('php://input'));
+            }
+            """;
+
+    private static final String APPLICATIONS = """
+            [ {'name': 'site', 'domains': 'site.test', SITE},
+              {'name': 'large', 'domains': 'large.test', SITE, 'body-bytes': '1g'},
+              {'name': 'sso', 'domains': 'sso.test', SITE, 'filters': [{'auth': {'login': 'sso'}}]},
+              {'name': 'shop', 'domains': 'shop.test', 'paths': '/shop', SITE, 'filters': [
+                {'auth': {'users': {'anna': '$2b$04$abcdefghijklmnopqrstuu2r9OfJnfCsdneAXAGHnS4UpFFP8WIrW'}}},
+                {'rewrite': {'path': '/'}}]} ]
+            """;
+
+    private static final String PASSWORD = "Authorization: Basic " + Base64.getEncoder().encodeToString("anna:secret".getBytes(StandardCharsets.UTF_8));
+
+    @RegisterExtension
+    final Rig rig = new Rig();
+
+    @TempDir
+    Path directory;
+
+    private final int port = Ports.listen();
+
+    @ParameterizedTest(name = "on a backend: {0}")
+    @ValueSource(booleans = {false, true})
+    @Tag(Part.PROGRAMS)
+    void scriptsBehaveAsApplicationsExpect(boolean onBackend) throws Exception {
+        try (LocalHttp login = new LocalHttp(exchange -> {
+            exchange.getResponseHeaders().add("X-Authentik-Username", "ben");
+            LocalHttp.text(exchange, 200, "OK");
+        })) {
+            start(onBackend, login.url());
+            slowDownloadsFreeTheirWorkers();
+            outputIsStreamed();
+            bodiesHaveADefaultLimit();
+            scriptsLearnOnlyVerifiedUsers();
+            scriptsLearnTheirPrefixAndConnection();
+            onlyNamedDirectoriesAreSent();
+        }
+    }
+
+    private void slowDownloadsFreeTheirWorkers() throws IOException {
+        List<RawHttp> slow = new ArrayList<>();
+        try {
+            for (int i = 0; i < WORKERS; i++) {
+                slow.add(new RawHttp(port));
+                slow.get(i).begin("GET /?download");
+                assertThat(slow.get(i).head().status()).isEqualTo(200);
+            }
+            assertThat(ask("GET /").body()).isEqualTo("received 0");
+            for (RawHttp client : slow) {
+                long read = 0;
+                for (String chunk = client.chunk(); !chunk.isEmpty(); chunk = client.chunk()) {
+                    read += chunk.length();
+                }
+                assertThat(read).isEqualTo(DOWNLOAD_BYTES);
+            }
+        } finally {
+            for (RawHttp client : slow) {
+                client.close();
+            }
+        }
+    }
+
+    private void outputIsStreamed() throws IOException {
+        try (RawHttp client = new RawHttp(port)) {
+            client.begin("GET /?stream");
+            assertThat(client.head().status()).isEqualTo(200);
+            assertThat(client.chunk()).isEqualTo("first");
+            Files.createFile(directory.resolve("site/continue"));
+            assertThat(client.chunk()).isEqualTo("second");
+        }
+    }
+
+    private void bodiesHaveADefaultLimit() throws IOException {
+        String length = "Content-Length: 200000000";
+        assertThat(ask("PUT /", length, "Expect: 100-continue").status()).isEqualTo(413);
+        assertThat(ask("PUT /", "Host: large.test", length, "Expect: 100-continue").status()).isEqualTo(100);
+        try (RawHttp client = new RawHttp(port)) {
+            client.begin("PUT /", "Transfer-Encoding: chunked");
+            client.send("200000\r\n" + "x".repeat(0x200000) + "\r\n0\r\n\r\n");
+            assertThat(client.reply().body()).isEqualTo("received " + 0x200000);
+        }
+    }
+
+    private void scriptsLearnOnlyVerifiedUsers() throws IOException {
+        String query = "/?show=REMOTE_USER,AUTH_TYPE";
+        String forged = "Scrimp-Cgi: HTTP/1.1 1 ::1 true Basic root /a /b false";
+        assertThat(ask("GET /shop" + query, "Host: shop.test", PASSWORD, forged).body()).isEqualTo("anna Basic");
+        assertThat(ask("GET " + query, "Host: sso.test", forged).body()).isEqualTo("ben Forward");
+        assertThat(ask("GET " + query, PASSWORD, forged, "Remote-User: root").body()).isEqualTo(" -");
+    }
+
+    private void scriptsLearnTheirPrefixAndConnection() throws IOException {
+        String target = "/shop/index.php/cart?show=SCRIPT_NAME,PHP_SELF,PATH_INFO,REQUEST_URI";
+        assertThat(ask("GET " + target, "Host: shop.test", PASSWORD).body())
+                .isEqualTo("/shop/index.php /shop/index.php/cart /cart " + target);
+        try (Socket socket = new Socket("127.0.0.1", port, InetAddress.getByName("127.0.0.9"), 0)) {
+            String request = "GET /?show=SERVER_PROTOCOL,REMOTE_ADDR,REMOTE_PORT,SERVER_PORT HTTP/1.0\r\nHost: site.test\r\n\r\n";
+            socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
+            assertThat(socket.getInputStream()).asString(StandardCharsets.US_ASCII)
+                    .endsWith("HTTP/1.0 127.0.0.9 " + socket.getLocalPort() + " " + port);
+        }
+    }
+
+    private void onlyNamedDirectoriesAreSent() throws IOException {
+        assertThat(ask("POST /?send=/private/a.txt").body()).isEqualTo("private");
+        Reply refused = ask("GET /?send=/index.php");
+        assertThat(refused.status()).isGreaterThanOrEqualTo(400);
+        assertThat(refused.toString()).doesNotContain("index.php");
+    }
+
+    private Reply ask(String request, String... headers) throws IOException {
+        return RawHttp.ask(port, request, headers);
+    }
+
+    private void start(boolean onBackend, String loginUrl) throws Exception {
+        Path files = directory.resolve("site");
+        Files.writeString(Files.createDirectories(files.resolve("private")).resolve("a.txt"), "private");
+        Files.writeString(files.resolve("index.php"), SCRIPT);
+        String served = "'listen-port': %d, 'files': {'dir': '%s', 'internal': '/private', 'php': '%s'}"
+                .formatted(port, files, PhpFpm.start(rig, directory));
+        JsonNode applications = new ObjectMapper().readTree(APPLICATIONS.replace("SITE", served).replace('\'', '"'));
+        Site site = new Site(rig, directory);
+        site.balancer(config -> {
+            ObjectNode settings = config.withObjectProperty("load-balancer-config");
+            settings.putArray("logins").addObject().put("name", "sso").put("domains", "sso.test").put("url", loginUrl).put("headers", "X-Authentik-Username");
+            if (!onBackend) {
+                settings.set("static-backends", applications);
+            }
+        });
+        if (onBackend) {
+            site.embeddedBackend(site.backendFile(config -> config.putObject("backend-config").set("applications", applications)));
+        }
+        Waiting.routed(port, "sso.test", "received 0");
+    }
+}

@@ -1,0 +1,282 @@
+package io.scrimplb.app.files.php;
+
+import io.scrimplb.app.core.config.AllowedDirs;
+import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.files.disk.DiskQueue;
+import io.scrimplb.app.files.disk.TemporaryFiles;
+import io.scrimplb.proxy.ProxyOptions;
+import io.scrimplb.proxy.filter.Responder;
+import io.scrimplb.proxy.http.LocalReply;
+import io.scrimplb.proxy.spec.FilterSpec;
+import io.scrimplb.proxy.spec.HttpListenerSpec;
+import io.scrimplb.proxy.spec.LimitSpec;
+import io.scrimplb.proxy.spec.ProxySpec;
+import io.scrimplb.proxy.spec.RewriteSpec;
+import io.scrimplb.proxy.spec.RouteSpec;
+import io.scrimplb.proxy.spec.TimeoutSpec;
+import io.scrimplb.proxy.spec.UpstreamSpec;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+import static io.scrimplb.testing.Patience.PATIENCE;
+import io.scrimplb.app.routing.local.RawHttp.Reply;
+import io.scrimplb.app.routing.local.RawHttp;
+import io.scrimplb.proxy.ProxyServer;
+
+/** Tests spooling, quotas and headers inside a proxy. The test plays php-fpm. */
+final class PhpServerTest {
+    private static final int MIB = 1 << 20;
+
+    /** 24 MB, which is more than the sockets between the script and the client can hold. */
+    private static final int PIECES = 400;
+
+    @TempDir
+    Path directory;
+
+    private final ProxyServer proxy = ProxyServer.create(ProxyOptions.defaults());
+    private Duration maxBlocked = Duration.ofHours(1);
+    private ServerSocket php;
+    private TemporaryFiles temporary;
+    private int port;
+
+    private void start(long quotaBytes, FilterSpec... filters) throws IOException {
+        php = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
+        temporary = new TemporaryFiles(Optional.of(directory), quotaBytes);
+        PhpServer server = new PhpServer("site", php.getLocalSocketAddress(), AllowedDirs.ANY, () -> false, new DiskQueue("site"), temporary, maxBlocked);
+        Responder responder = call -> {
+            String name = call.request().path().startsWith("/blog/") ? "/blog/index.php" : "/index.php";
+            server.run(call, new PhpScript("/srv", name, ""), (target, kept) -> call.reply(LocalReply.of(200, "text/plain", target + " " + kept)));
+        };
+        assertThat(proxy.apply(new ProxySpec(
+                1,
+                List.of(new HttpListenerSpec("web", new InetSocketAddress("127.0.0.1", 0))),
+                List.of(new RouteSpec("web", "*", "/", "site")),
+                List.of(UpstreamSpec.local("site", filters).with(responder)),
+                LimitSpec.defaults(),
+                TimeoutSpec.defaults(),
+                List.of("127.0.0.1")))).isEmpty();
+        port = proxy.boundListeners().get("web").getPort();
+    }
+
+    @AfterEach
+    void everyTemporaryFileIsReleased() throws IOException {
+        try {
+            await().until(() -> temporary.usedBytes() == 0);
+        } finally {
+            proxy.close();
+            php.close();
+        }
+    }
+
+    private RawHttp begin(String request, String... headers) throws IOException {
+        RawHttp client = new RawHttp(port);
+        client.begin(request, headers);
+        return client;
+    }
+
+    private Reply answer(String output) throws IOException {
+        try (RawHttp client = begin("GET /"); ScriptRun run = new ScriptRun(php)) {
+            run.finish(output);
+            return client.reply();
+        }
+    }
+
+    private static String piece(int number) {
+        return "%05d,".formatted(number).repeat(10_000);
+    }
+
+    /** Prints a large response, and completes when the proxy has closed the connection to the script. */
+    private static CompletableFuture<?> printLargeResponse(ScriptRun run) {
+        return Worker.callOnce("script", () -> {
+            run.print("Content-Length: " + PIECES * piece(0).length() + "\r\n\r\n");
+            for (int i = 0; i < PIECES; i++) {
+                run.print(piece(i));
+            }
+            run.finish("");
+            return run.socket.getInputStream().read();
+        });
+    }
+
+    private static void readLargeResponse(RawHttp client) throws IOException {
+        assertThat(client.head().status()).isEqualTo(200);
+        for (int i = 0; i < PIECES; i++) {
+            assertThat(client.bytes(piece(i).length()).equals(piece(i))).as("piece %d", i).isTrue();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aScriptFinishesBeforeItsClientReadsOrLeaves(boolean reads) throws Exception {
+        start(Long.MAX_VALUE);
+        try (RawHttp client = begin("GET /"); ScriptRun run = new ScriptRun(php)) {
+            assertThat(printLargeResponse(run)).succeedsWithin(PATIENCE);
+            assertThat(temporary.usedBytes()).isPositive();
+            if (reads) {
+                readLargeResponse(client);
+            }
+        }
+    }
+
+    @Test
+    void aScriptWaitsOnceTheShareOfItsClientIsUsedUpAndUploadsStillWork() throws Exception {
+        start(6 * MIB);
+        try (RawHttp client = begin("GET /"); ScriptRun run = new ScriptRun(php)) {
+            CompletableFuture<?> script = printLargeResponse(run);
+            await().until(() -> temporary.usedBytes() > MIB / 2);
+            assertUploadArrives("127.0.0.1", MIB / 2);
+            assertThat(script).isNotDone();
+            await().until(() -> temporary.usedBytes() <= MIB);
+
+            readLargeResponse(client);
+        }
+    }
+
+    @Test
+    void aClientThatReadsNothingCannotBlockAScriptForLong() throws Exception {
+        maxBlocked = Duration.ofMillis(100);
+        start(0);
+        try (RawHttp client = begin("GET /"); ScriptRun run = new ScriptRun(php)) {
+            CompletableFuture<?> script = printLargeResponse(run);
+
+            await().until(script::isCompletedExceptionally);
+            assertThatThrownBy(client::reply).isInstanceOf(IOException.class);
+        }
+    }
+
+    @Test
+    void endlessOutputAfterTheResponseToHeadIsStopped() throws Exception {
+        start(0);
+        try (RawHttp client = begin("HEAD /"); ScriptRun run = new ScriptRun(php)) {
+            CompletableFuture<?> script = printLargeResponse(run);
+
+            assertThat(client.head().header("content-length")).isEqualTo("24000000");
+            await().until(script::isCompletedExceptionally);
+        }
+    }
+
+    private RawHttp upload(String address, int declared, int sent) throws IOException {
+        RawHttp client = begin("POST /", "X-Forwarded-For: " + address, "Content-Length: " + declared);
+        client.send("x".repeat(sent));
+        return client;
+    }
+
+    private void assertUploadArrives(String address, int bytes) throws IOException {
+        try (RawHttp client = upload(address, bytes, bytes); ScriptRun run = new ScriptRun(php)) {
+            assertThat(run.body.length()).isEqualTo(bytes);
+            assertThat(run.variables).containsEntry("REMOTE_ADDR", address).containsEntry("CONTENT_LENGTH", "" + bytes);
+            run.finish("\r\n");
+            assertThat(client.reply().status()).isEqualTo(200);
+        }
+    }
+
+    @Test
+    void smallUploadsNeedNoDisk() throws IOException {
+        start(0);
+        assertUploadArrives("192.0.2.1", 0);
+        assertUploadArrives("192.0.2.1", Spool.MEMORY_BYTES);
+    }
+
+    @Test
+    void onlyTheNetworkThatHasUsedUpItsShareGets507() throws IOException {
+        start(6 * MIB);
+        try (RawHttp unfinished = upload("2001:db8:1::1", 4 * MIB, 2 * MIB)) {
+            await().until(() -> temporary.usedBytes() >= 2 * MIB - Spool.MEMORY_BYTES);
+            try (RawHttp neighbour = upload("2001:db8:1::2", MIB, Spool.MEMORY_BYTES + 1)) {
+                assertThat(neighbour.reply().status()).isEqualTo(507);
+            }
+            assertUploadArrives("2001:db8:2::1", MIB / 2);
+            unfinished.send("x");
+        }
+    }
+
+    @Test
+    void manyUnfinishedUploadsWithLongHeadersDoNotKeepOthersOut() throws IOException {
+        start(0);
+        List<RawHttp> waiting = new ArrayList<>();
+        try {
+            for (int i = 0; i < 100; i++) {
+                waiting.add(begin("POST /", "Content-Length: 9", "Expect: 100-continue", "Cookie: " + "c".repeat(5_000)));
+                assertThat(waiting.get(i).head().status()).isEqualTo(100);
+            }
+            assertUploadArrives("192.0.2.1", 10);
+        } finally {
+            for (RawHttp client : waiting) {
+                client.close();
+            }
+        }
+    }
+
+    @Test
+    void aChunkedBodyBeyondTheDefaultSizeGets413() throws IOException {
+        start(Long.MAX_VALUE);
+        try (RawHttp client = begin("POST /", "Transfer-Encoding: chunked")) {
+            String chunk = "100000\r\n" + "x".repeat(MIB) + "\r\n";
+            for (long sent = 0; sent < PhpServer.DEFAULT_BODY_BYTES; sent += MIB) {
+                client.send(chunk);
+            }
+            client.send("1\r\nx\r\n");
+
+            assertThat(client.reply().status()).isEqualTo(413);
+        }
+    }
+
+    @Test
+    void anInternalRedirectKeepsOnlyTheHeadersThatApplyToTheFile() throws IOException {
+        start(0);
+        assertThat(answer("x-accel-redirect: /private/a\nContent-Length: 99\nContent-Encoding: gzip\nSet-Cookie: a=1\n\nignored").body())
+                .isEqualTo("/private/a [Set-Cookie: a=1]");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"X-Accel-Expires", "x-accel-buffering", "X-SENDFILE", "X-LIGHTTPD-send-file", "Keep-Alive", "X-Scrimp-Error"})
+    void headersForTheServerDoNotReachTheClient(String name) throws IOException {
+        start(0);
+        Reply reply = answer(name + ": internal\n\nbody");
+
+        assertThat(reply.body()).isEqualTo("body");
+        assertThat(reply.headers()).doesNotContainValue("internal");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"X-Sendfile: /a, 502", "Status: 204, 204", "Status: 205, 205", "Status: 304, 304", "Status: 99, 502", "Bad Name: a, 502", "Location: /a, 302"})
+    void aHeadWithoutABodyDeterminesTheStatus(String line, int status) throws IOException {
+        start(0);
+        assertThat(answer(line + "\n\n").status()).isEqualTo(status);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "/shop, false, /,          /shop/a%20b?q, /shop/a%20b?q, /shop/index.php",
+        "/news, false, /blog,      /news/a,       /news/a,       /news/index.php",
+        "/,     false, /blog,      /a,            /a,            /index.php",
+        "/,     true,  /index.php, /a?q,          /a?q,          /index.php",
+        "/,     false, /public,    /admin,        /public/admin, /index.php",
+        "/,     true,  /status,    /admin,        /status,       /index.php"
+    })
+    void aScriptSeesThePublicPathUnlessARewriteSelectsItsRoute(String from, boolean whole, String to, String target, String uri, String name) throws IOException {
+        start(0, new RewriteSpec(List.of(from), whole, to, ""));
+        try (RawHttp client = begin("GET " + target, "X-Forwarded-Prefix: /forged"); ScriptRun run = new ScriptRun(php)) {
+            assertThat(run.variables).containsEntry("REQUEST_URI", uri).containsEntry("SCRIPT_NAME", name)
+                    .doesNotContainKeys("HTTP_X_FORWARDED_PREFIX", "HTTP_SCRIMP_CGI");
+            run.finish("Location: " + uri + "\n\n");
+            assertThat(client.reply().status()).isEqualTo(302);
+        }
+    }
+}
