@@ -1,10 +1,5 @@
 package io.scrimplb.proxy.behaviour;
 
-import io.scrimplb.proxy.filter.BodyLimitFilter;
-import io.scrimplb.proxy.filter.ParsedRequest;
-import io.scrimplb.proxy.filter.RequestFilter;
-import io.scrimplb.proxy.http.ScriptContext;
-
 import static io.scrimplb.proxy.behaviour.ConditionTest.when;
 import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -12,8 +7,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.scrimplb.proxy.MemberReport;
 import io.scrimplb.proxy.ProxyEngine;
 import io.scrimplb.proxy.ProxyOptions;
+import io.scrimplb.proxy.filter.BodyLimitFilter;
 import io.scrimplb.proxy.filter.ChildRewrites;
+import io.scrimplb.proxy.filter.ParsedRequest;
+import io.scrimplb.proxy.filter.RequestFilter;
 import io.scrimplb.proxy.health.Hold;
+import io.scrimplb.proxy.http.ScriptContext;
 import io.scrimplb.proxy.partners.HttpEndpoint;
 import io.scrimplb.proxy.partners.RawClient;
 import io.scrimplb.proxy.spec.AdminState;
@@ -61,8 +60,8 @@ class TreeProtectionTest {
 
     private final List<String> received = new CopyOnWriteArrayList<>();
     private final List<ProxyEngine> children = new ArrayList<>();
- private final List<String> contexts = new CopyOnWriteArrayList<>();
- private boolean runsScripts;
+    private final List<String> contexts = new CopyOnWriteArrayList<>();
+    private boolean runsScripts;
 
     @Test
     void theApplicationGetsNeitherTheQuestionNorAProtectedRequest() throws IOException {
@@ -231,7 +230,8 @@ class TreeProtectionTest {
         runsScripts = true;
         start(List.of(login, new BodyLimitFilter(10), rewrite("/a", "/")), child("a", ASK, rewrite("/b", "/c")));
 
-        RawClient client = parent.client().head("GET /a/b/x HTTP/1.0", "Host: a.test", "Scrimp-Cgi: HTTP/9 1 ::1 true Basic root /x /y true");
+        RawClient client = parent.client()
+                .head("GET /a/b/x HTTP/1.0", "Host: a.test", "Scrimp-Cgi: HTTP/9 1 ::1 true Basic root /x /y true");
 
         assertThat(client.response().status()).isEqualTo(200);
         assertThat(contexts).hasSize(1);
@@ -283,7 +283,8 @@ class TreeProtectionTest {
     private HttpEndpoint recorder(String name) {
         return parent.with(HttpEndpoint.start(exchange -> {
             if (!exchange.head().all("X-Forwarded-For").isEmpty()) {
-                received.add(name + " " + exchange.target()); contexts.addAll(exchange.head().all(ScriptContext.HEADER));
+                received.add(name + " " + exchange.target());
+                contexts.addAll(exchange.head().all(ScriptContext.HEADER));
             }
             exchange.send(200, name);
         }));
@@ -299,10 +300,7 @@ class TreeProtectionTest {
                         1,
                         List.of(new HttpListenerSpec("parents", anyPort, false, OptionalInt.empty(), Optional.of(""))),
                         List.of(new RouteSpec("parents", "*", "/", "app")),
-                        List.of(new UpstreamSpec(
-                                        "app",
-                                        BalancePolicy.ROUND_ROBIN,
-                                        List.of(backend(name)))
+                        List.of(new UpstreamSpec("app", BalancePolicy.ROUND_ROBIN, List.of(backend(name)))
                                 .with(PATIENT)
                                 .with(filters)),
                         LimitSpec.defaults(),
@@ -313,8 +311,21 @@ class TreeProtectionTest {
     }
 
     private EndpointSpec backend(String name) {
-        Optional<LocalContent> content = runsScripts ? Optional.of(new LocalContent("site", List.of(), Optional.empty(), true)) : Optional.empty();
-        return new EndpointSpec("backend", recorder(name).address(), 100, false, false, AdminState.ENABLED, "", Optional.empty(), Optional.empty(), "", content);
+        Optional<LocalContent> content = runsScripts
+                ? Optional.of(new LocalContent("site", List.of(), Optional.empty(), true))
+                : Optional.empty();
+        return new EndpointSpec(
+                "backend",
+                recorder(name).address(),
+                100,
+                false,
+                false,
+                AdminState.ENABLED,
+                "",
+                Optional.empty(),
+                Optional.empty(),
+                "",
+                content);
     }
 
     private static EndpointSpec endpointAsChild(InetSocketAddress address, Optional<Rewrites> announced) {

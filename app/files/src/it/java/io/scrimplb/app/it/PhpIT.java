@@ -1,8 +1,14 @@
 package io.scrimplb.app.it;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.access.auth.CookieClient;
+import io.scrimplb.app.access.auth.oidc.TestProvider;
+import io.scrimplb.app.routing.local.RawHttp;
+import io.scrimplb.app.routing.local.RawHttp.Reply;
 import io.scrimplb.testing.LocalHttp;
 import io.scrimplb.testing.Part;
 import java.io.IOException;
@@ -11,6 +17,7 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Clock;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
@@ -19,14 +26,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
-import static io.scrimplb.testing.Patience.PATIENCE;
-import io.scrimplb.app.routing.local.RawHttp.Reply;
-import io.scrimplb.app.routing.local.RawHttp;
-import io.scrimplb.proxy.ProxyServer;
 
 /** Runs scripts on a real php-fpm with five workers, served by a load balancer and by a backend. */
 class PhpIT {
@@ -56,12 +55,14 @@ class PhpIT {
             [ {'name': 'site', 'domains': 'site.test', SITE},
               {'name': 'large', 'domains': 'large.test', SITE, 'body-bytes': '1g'},
               {'name': 'sso', 'domains': 'sso.test', SITE, 'filters': [{'auth': {'login': 'sso'}}]},
+              {'name': 'oidc', 'domains': 'oidc.test', SITE, 'filters': [{'auth': {'login': 'oidc', 'emails': '*'}}]},
               {'name': 'shop', 'domains': 'shop.test', 'paths': '/shop', SITE, 'filters': [
                 {'auth': {'users': {'anna': '$2b$04$abcdefghijklmnopqrstuu2r9OfJnfCsdneAXAGHnS4UpFFP8WIrW'}}},
                 {'rewrite': {'path': '/'}}]} ]
             """;
 
-    private static final String PASSWORD = "Authorization: Basic " + Base64.getEncoder().encodeToString("anna:secret".getBytes(StandardCharsets.UTF_8));
+    private static final String PASSWORD = "Authorization: Basic "
+            + Base64.getEncoder().encodeToString("anna:secret".getBytes(StandardCharsets.UTF_8));
 
     @RegisterExtension
     final Rig rig = new Rig();
@@ -75,15 +76,17 @@ class PhpIT {
     @ValueSource(booleans = {false, true})
     @Tag(Part.PROGRAMS)
     void scriptsBehaveAsApplicationsExpect(boolean onBackend) throws Exception {
-        try (LocalHttp login = new LocalHttp(exchange -> {
-            exchange.getResponseHeaders().add("X-Authentik-Username", "ben");
-            LocalHttp.text(exchange, 200, "OK");
-        })) {
-            start(onBackend, login.url());
+        try (TestProvider provider = new TestProvider(Clock.systemUTC());
+                LocalHttp login = new LocalHttp(exchange -> {
+                    exchange.getResponseHeaders().add("X-Authentik-Username", "ben");
+                    LocalHttp.text(exchange, 200, "OK");
+                })) {
+            start(onBackend, login.url(), provider.url());
             slowDownloadsFreeTheirWorkers();
             outputIsStreamed();
             bodiesHaveADefaultLimit();
             scriptsLearnOnlyVerifiedUsers();
+            scriptsLearnTheUserOfOpenIdConnect(provider);
             scriptsLearnTheirPrefixAndConnection();
             onlyNamedDirectoriesAreSent();
         }
@@ -125,7 +128,9 @@ class PhpIT {
     private void bodiesHaveADefaultLimit() throws IOException {
         String length = "Content-Length: 200000000";
         assertThat(ask("PUT /", length, "Expect: 100-continue").status()).isEqualTo(413);
-        assertThat(ask("PUT /", "Host: large.test", length, "Expect: 100-continue").status()).isEqualTo(100);
+        assertThat(ask("PUT /", "Host: large.test", length, "Expect: 100-continue")
+                        .status())
+                .isEqualTo(100);
         try (RawHttp client = new RawHttp(port)) {
             client.begin("PUT /", "Transfer-Encoding: chunked");
             client.send("200000\r\n" + "x".repeat(0x200000) + "\r\n0\r\n\r\n");
@@ -136,9 +141,19 @@ class PhpIT {
     private void scriptsLearnOnlyVerifiedUsers() throws IOException {
         String query = "/?show=REMOTE_USER,AUTH_TYPE";
         String forged = "Scrimp-Cgi: HTTP/1.1 1 ::1 true Basic root /a /b false";
-        assertThat(ask("GET /shop" + query, "Host: shop.test", PASSWORD, forged).body()).isEqualTo("anna Basic");
+        assertThat(ask("GET /shop" + query, "Host: shop.test", PASSWORD, forged).body())
+                .isEqualTo("anna Basic");
         assertThat(ask("GET " + query, "Host: sso.test", forged).body()).isEqualTo("ben Forward");
-        assertThat(ask("GET " + query, PASSWORD, forged, "Remote-User: root").body()).isEqualTo(" -");
+        assertThat(ask("GET " + query, PASSWORD, forged, "Remote-User: root").body())
+                .isEqualTo(" -");
+    }
+
+    private void scriptsLearnTheUserOfOpenIdConnect(TestProvider provider) throws IOException {
+        String page = "http://oidc.test/?show=REMOTE_USER,AUTH_TYPE";
+        CookieClient browser = new CookieClient(port);
+        Waiting.until("the provider is known", () -> browser.open(page).status() == 302);
+        browser.open(provider.authorize(browser.open(page).header("Location"), claims -> {}));
+        assertThat(browser.open(page).body()).contains("anna@example.com OIDC");
     }
 
     private void scriptsLearnTheirPrefixAndConnection() throws IOException {
@@ -146,9 +161,11 @@ class PhpIT {
         assertThat(ask("GET " + target, "Host: shop.test", PASSWORD).body())
                 .isEqualTo("/shop/index.php /shop/index.php/cart /cart " + target);
         try (Socket socket = new Socket("127.0.0.1", port, InetAddress.getByName("127.0.0.9"), 0)) {
-            String request = "GET /?show=SERVER_PROTOCOL,REMOTE_ADDR,REMOTE_PORT,SERVER_PORT HTTP/1.0\r\nHost: site.test\r\n\r\n";
+            String request =
+                    "GET /?show=SERVER_PROTOCOL,REMOTE_ADDR,REMOTE_PORT,SERVER_PORT HTTP/1.0\r\nHost: site.test\r\n\r\n";
             socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
-            assertThat(socket.getInputStream()).asString(StandardCharsets.US_ASCII)
+            assertThat(socket.getInputStream())
+                    .asString(StandardCharsets.US_ASCII)
                     .endsWith("HTTP/1.0 127.0.0.9 " + socket.getLocalPort() + " " + port);
         }
     }
@@ -164,23 +181,38 @@ class PhpIT {
         return RawHttp.ask(port, request, headers);
     }
 
-    private void start(boolean onBackend, String loginUrl) throws Exception {
+    private void start(boolean onBackend, String loginUrl, String issuer) throws Exception {
         Path files = directory.resolve("site");
         Files.writeString(Files.createDirectories(files.resolve("private")).resolve("a.txt"), "private");
         Files.writeString(files.resolve("index.php"), SCRIPT);
         String served = "'listen-port': %d, 'files': {'dir': '%s', 'internal': '/private', 'php': '%s'}"
                 .formatted(port, files, PhpFpm.start(rig, directory));
-        JsonNode applications = new ObjectMapper().readTree(APPLICATIONS.replace("SITE", served).replace('\'', '"'));
+        JsonNode applications =
+                new ObjectMapper().readTree(APPLICATIONS.replace("SITE", served).replace('\'', '"'));
         Site site = new Site(rig, directory);
         site.balancer(config -> {
             ObjectNode settings = config.withObjectProperty("load-balancer-config");
-            settings.putArray("logins").addObject().put("name", "sso").put("domains", "sso.test").put("url", loginUrl).put("headers", "X-Authentik-Username");
+            settings.putArray("logins")
+                    .addObject()
+                    .put("name", "sso")
+                    .put("domains", "sso.test")
+                    .put("url", loginUrl)
+                    .put("headers", "X-Authentik-Username");
+            settings.withArrayProperty("logins")
+                    .addObject()
+                    .put("name", "oidc")
+                    .put("domains", "oidc.test")
+                    .putObject("oidc")
+                    .put("issuer", issuer)
+                    .put("client-id", "scrimp")
+                    .put("client-secret", TestProvider.SECRET);
             if (!onBackend) {
                 settings.set("static-backends", applications);
             }
         });
         if (onBackend) {
-            site.embeddedBackend(site.backendFile(config -> config.putObject("backend-config").set("applications", applications)));
+            site.embeddedBackend(site.backendFile(
+                    config -> config.putObject("backend-config").set("applications", applications)));
         }
         Waiting.routed(port, "sso.test", "received 0");
     }

@@ -14,11 +14,11 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /** Keeps cookies for each host as a browser does, and follows no redirect. It connects as a trusted proxy that has ended TLS. */
-final class CookieClient {
+public final class CookieClient {
 
     static final String PAGE = "Accept: text/html,*/*";
 
-    record Reply(int status, String head, String body) {
+    public record Reply(int status, String head, String body) {
 
         List<String> headers(String name) {
             return head.lines()
@@ -27,7 +27,7 @@ final class CookieClient {
                     .toList();
         }
 
-        String header(String name) {
+        public String header(String name) {
             return String.join(",", headers(name));
         }
     }
@@ -35,7 +35,7 @@ final class CookieClient {
     private final int port;
     private final Map<String, Map<String, String>> cookies = new HashMap<>();
 
-    CookieClient(int port) {
+    public CookieClient(int port) {
         this.port = port;
     }
 
@@ -43,7 +43,7 @@ final class CookieClient {
         return cookies.computeIfAbsent(host, first -> new LinkedHashMap<>());
     }
 
-    Reply open(String url) throws IOException {
+    public Reply open(String url) throws IOException {
         return send("GET", url, PAGE);
     }
 

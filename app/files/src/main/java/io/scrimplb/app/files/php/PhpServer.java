@@ -32,7 +32,6 @@ import java.net.Socket;
 import java.net.SocketAddress;
 import java.net.SocketTimeoutException;
 import java.net.UnixDomainSocketAddress;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
@@ -50,9 +49,6 @@ public final class PhpServer {
 
     private static final Logger log = LoggerFactory.getLogger(PhpServer.class);
 
-    /** How long a client that reads nothing may block a PHP process whose output cannot be spooled. */
-    private static final Duration MAX_BLOCKED = Duration.ofSeconds(60);
-
     private static final int CONNECT_MILLIS = 3_000;
 
     private static final int MAX_LINE_CHARS = 1_000;
@@ -62,7 +58,7 @@ public final class PhpServer {
     private final AllowedDirs allowed;
     private final DiskQueue disk;
     private final TemporaryFiles temporary;
-    private final Duration maxBlocked;
+    private final WorkerDemand demand;
     private final ApplicationProblem ofConnection;
     private final ApplicationProblem ofUploads;
 
@@ -82,19 +78,9 @@ public final class PhpServer {
             AllowedDirs allowed,
             BooleanSupplier held,
             DiskQueue disk,
-            TemporaryFiles temporary) {
-        this(application, address, allowed, held, disk, temporary, MAX_BLOCKED);
-    }
-
-    PhpServer(
-            String application,
-            SocketAddress address,
-            AllowedDirs allowed,
-            BooleanSupplier held,
-            DiskQueue disk,
             TemporaryFiles temporary,
-            Duration maxBlocked) {
-        this.maxBlocked = maxBlocked;
+            WorkerDemand demand) {
+        this.demand = demand;
         this.application = application;
         this.address = address;
         this.allowed = allowed;
@@ -133,8 +119,8 @@ public final class PhpServer {
         }
     }
 
-    Duration maxBlocked() {
-        return maxBlocked;
+    WorkerDemand demand() {
+        return demand;
     }
 
     Spool newSpool(Responder.Call call, TemporaryFiles.Purpose purpose) {

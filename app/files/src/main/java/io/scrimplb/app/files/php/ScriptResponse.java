@@ -1,6 +1,7 @@
 package io.scrimplb.app.files.php;
 
 import io.netty.buffer.ByteBuf;
+import io.netty.util.concurrent.Promise;
 import io.scrimplb.app.files.catalogue.StatusPage;
 import io.scrimplb.app.files.disk.TemporaryFiles;
 import io.scrimplb.proxy.filter.Responder;
@@ -11,7 +12,6 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,6 +36,7 @@ final class ScriptResponse {
     private final InternalRedirect redirect;
     private final Spool body;
     private final Runnable progress;
+    private final Promise<Boolean> served;
     private final CgiHead head = new CgiHead();
 
     private Output output = Output.OPEN;
@@ -52,12 +53,14 @@ final class ScriptResponse {
         this.call = call;
         this.redirect = redirect;
         this.progress = progress;
+        this.served = php.demand().addRequest(call.eventLoop());
         this.body = php.newSpool(call, TemporaryFiles.Purpose.OPTIONAL);
         body.setListener(progress);
     }
 
     /** Consumes the part of {@code content} that belongs to the response. */
     void add(ByteBuf content) {
+        served.trySuccess(true);
         if (output == Output.OPEN && !head.isComplete()) {
             readHead(content);
         }
@@ -202,8 +205,7 @@ final class ScriptResponse {
         if (!isFull()) {
             cancelTimer();
         } else if (blockedTimer == null) {
-            Runnable abort = () -> call.execute(() -> call.reply(LocalReply.CLIENT_TIMEOUT));
-            blockedTimer = call.eventLoop().schedule(abort, php.maxBlocked().toNanos(), TimeUnit.NANOSECONDS);
+            blockedTimer = php.demand().abortWhenNeeded(call);
         }
     }
 
@@ -216,6 +218,7 @@ final class ScriptResponse {
 
     /** Discards the spooled output after the call has closed. */
     void close() {
+        served.trySuccess(false);
         cancelTimer();
         body.close();
         if (output == Output.OPEN) {

@@ -1,5 +1,8 @@
 package io.scrimplb.app.files.disk;
 
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -7,12 +10,6 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
-import static io.scrimplb.testing.Patience.PATIENCE;
-import io.scrimplb.app.routing.local.RawHttp.Reply;
 
 final class QuotaTest {
     private final Quota quota = new Quota();
@@ -58,7 +55,8 @@ final class QuotaTest {
             while (open.size() < TemporaryFiles.MAX_FILES / 2 / 3) {
                 open.add(temporary.create("app", 1, purpose));
             }
-            assertThatThrownBy(() -> temporary.create("app", 1, purpose)).hasMessageContaining("too many temporary files");
+            assertThatThrownBy(() -> temporary.create("app", 1, purpose))
+                    .hasMessageContaining("too many temporary files");
             open.add(temporary.create("app", 2, purpose));
             open.add(temporary.create("app", 1, TemporaryFiles.Purpose.REQUIRED));
         } finally {

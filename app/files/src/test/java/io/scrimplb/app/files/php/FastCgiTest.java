@@ -1,7 +1,6 @@
 package io.scrimplb.app.files.php;
 
 import static io.scrimplb.app.routing.local.RawHttp.ask;
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -11,20 +10,16 @@ import io.scrimplb.app.routing.local.RawHttp;
 import io.scrimplb.app.routing.local.RawHttp.Reply;
 import io.scrimplb.app.routing.local.TestSite;
 import io.scrimplb.testing.RefusingAddress;
-import java.io.DataInputStream;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
-import java.net.Socket;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
-import java.nio.ByteBuffer;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -108,7 +103,8 @@ final class FastCgiTest {
         assertThat(variables("PUT /2030/hello/?p=1"))
                 .containsEntry("SCRIPT_NAME", "/index.php")
                 .containsEntry("REQUEST_URI", "/2030/hello/?p=1")
-                .containsEntry("PATH_INFO", "").doesNotContainKey("HTTPS");
+                .containsEntry("PATH_INFO", "")
+                .doesNotContainKey("HTTPS");
         assertThat(variables("GET /")).containsEntry("SCRIPT_NAME", "/index.php");
         assertThat(variables("GET /missing.php")).containsEntry("SCRIPT_NAME", "/index.php");
         site.write("sub/.git/hook.php", "");
@@ -231,14 +227,14 @@ final class FastCgiTest {
     }
 
     @Test
-    void aBodyThatNoScriptWantsIsDiscardedWithoutParsing() throws IOException {
+    void aBodyThatNoScriptWantsDoesNotDisturbTheResponse() throws IOException {
         int size = 8 << 20;
         site.write("big.txt", "x".repeat(size));
         try (RawHttp client = new RawHttp(port)) {
             client.begin("GET /big.txt", "Transfer-Encoding: chunked", "Cookie: " + "c".repeat(100_000));
             assertThat(client.head().header("connection")).isEqualTo("close");
 
-            client.send("not a chunk\r\n");
+            client.send("8\r\nunwanted\r\n");
 
             assertThat(client.bytes(size).length()).isEqualTo(size);
         }

@@ -1,10 +1,18 @@
 package io.scrimplb.app.files.php;
 
+import static io.scrimplb.testing.Patience.PATIENCE;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
 import io.scrimplb.app.core.config.AllowedDirs;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.files.disk.DiskQueue;
 import io.scrimplb.app.files.disk.TemporaryFiles;
+import io.scrimplb.app.routing.local.RawHttp;
+import io.scrimplb.app.routing.local.RawHttp.Reply;
 import io.scrimplb.proxy.ProxyOptions;
+import io.scrimplb.proxy.ProxyServer;
 import io.scrimplb.proxy.filter.Responder;
 import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.spec.FilterSpec;
@@ -32,14 +40,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
-import static io.scrimplb.testing.Patience.PATIENCE;
-import io.scrimplb.app.routing.local.RawHttp.Reply;
-import io.scrimplb.app.routing.local.RawHttp;
-import io.scrimplb.proxy.ProxyServer;
-
 /** Tests spooling, quotas and headers inside a proxy. The test plays php-fpm. */
 final class PhpServerTest {
     private static final int MIB = 1 << 20;
@@ -59,19 +59,30 @@ final class PhpServerTest {
     private void start(long quotaBytes, FilterSpec... filters) throws IOException {
         php = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
         temporary = new TemporaryFiles(Optional.of(directory), quotaBytes);
-        PhpServer server = new PhpServer("site", php.getLocalSocketAddress(), AllowedDirs.ANY, () -> false, new DiskQueue("site"), temporary, maxBlocked);
+        PhpServer server = new PhpServer(
+                "site",
+                php.getLocalSocketAddress(),
+                AllowedDirs.ANY,
+                () -> false,
+                new DiskQueue("site"),
+                temporary,
+                new WorkerDemand(maxBlocked));
         Responder responder = call -> {
             String name = call.request().path().startsWith("/blog/") ? "/blog/index.php" : "/index.php";
-            server.run(call, new PhpScript("/srv", name, ""), (target, kept) -> call.reply(LocalReply.of(200, "text/plain", target + " " + kept)));
+            server.run(
+                    call,
+                    new PhpScript("/srv", name, ""),
+                    (target, kept) -> call.reply(LocalReply.of(200, "text/plain", target + " " + kept)));
         };
         assertThat(proxy.apply(new ProxySpec(
-                1,
-                List.of(new HttpListenerSpec("web", new InetSocketAddress("127.0.0.1", 0))),
-                List.of(new RouteSpec("web", "*", "/", "site")),
-                List.of(UpstreamSpec.local("site", filters).with(responder)),
-                LimitSpec.defaults(),
-                TimeoutSpec.defaults(),
-                List.of("127.0.0.1")))).isEmpty();
+                        1,
+                        List.of(new HttpListenerSpec("web", new InetSocketAddress("127.0.0.1", 0))),
+                        List.of(new RouteSpec("web", "*", "/", "site")),
+                        List.of(UpstreamSpec.local("site", filters).with(responder)),
+                        LimitSpec.defaults(),
+                        TimeoutSpec.defaults(),
+                        List.of("127.0.0.1"))))
+                .isEmpty();
         port = proxy.boundListeners().get("web").getPort();
     }
 
@@ -92,7 +103,8 @@ final class PhpServerTest {
     }
 
     private Reply answer(String output) throws IOException {
-        try (RawHttp client = begin("GET /"); ScriptRun run = new ScriptRun(php)) {
+        try (RawHttp client = begin("GET /");
+                ScriptRun run = new ScriptRun(php)) {
             run.finish(output);
             return client.reply();
         }
@@ -117,7 +129,9 @@ final class PhpServerTest {
     private static void readLargeResponse(RawHttp client) throws IOException {
         assertThat(client.head().status()).isEqualTo(200);
         for (int i = 0; i < PIECES; i++) {
-            assertThat(client.bytes(piece(i).length()).equals(piece(i))).as("piece %d", i).isTrue();
+            assertThat(client.bytes(piece(i).length()).equals(piece(i)))
+                    .as("piece %d", i)
+                    .isTrue();
         }
     }
 
@@ -125,7 +139,8 @@ final class PhpServerTest {
     @ValueSource(booleans = {true, false})
     void aScriptFinishesBeforeItsClientReadsOrLeaves(boolean reads) throws Exception {
         start(Long.MAX_VALUE);
-        try (RawHttp client = begin("GET /"); ScriptRun run = new ScriptRun(php)) {
+        try (RawHttp client = begin("GET /");
+                ScriptRun run = new ScriptRun(php)) {
             assertThat(printLargeResponse(run)).succeedsWithin(PATIENCE);
             assertThat(temporary.usedBytes()).isPositive();
             if (reads) {
@@ -137,7 +152,8 @@ final class PhpServerTest {
     @Test
     void aScriptWaitsOnceTheShareOfItsClientIsUsedUpAndUploadsStillWork() throws Exception {
         start(6 * MIB);
-        try (RawHttp client = begin("GET /"); ScriptRun run = new ScriptRun(php)) {
+        try (RawHttp client = begin("GET /");
+                ScriptRun run = new ScriptRun(php)) {
             CompletableFuture<?> script = printLargeResponse(run);
             await().until(() -> temporary.usedBytes() > MIB / 2);
             assertUploadArrives("127.0.0.1", MIB / 2);
@@ -149,21 +165,41 @@ final class PhpServerTest {
     }
 
     @Test
-    void aClientThatReadsNothingCannotBlockAScriptForLong() throws Exception {
+    void aClientThatReadsNothingLosesItsWorkerToAWaitingRequest() throws Exception {
         maxBlocked = Duration.ofMillis(100);
         start(0);
-        try (RawHttp client = begin("GET /"); ScriptRun run = new ScriptRun(php)) {
+        try (RawHttp client = begin("GET /");
+                ScriptRun run = new ScriptRun(php)) {
             CompletableFuture<?> script = printLargeResponse(run);
 
-            await().until(script::isCompletedExceptionally);
+            try (RawHttp next = begin("GET /");
+                    ScriptRun waiting = new ScriptRun(php)) {
+                await().until(script::isCompletedExceptionally);
+                waiting.finish("\n");
+                assertThat(next.reply().status()).isEqualTo(200);
+            }
             assertThatThrownBy(client::reply).isInstanceOf(IOException.class);
+        }
+    }
+
+    @Test
+    void aSlowClientKeepsAWorkerThatNoOtherRequestNeeds() throws Exception {
+        maxBlocked = Duration.ZERO;
+        start(0);
+        try (RawHttp client = begin("GET /");
+                ScriptRun run = new ScriptRun(php)) {
+            CompletableFuture<?> script = printLargeResponse(run);
+
+            readLargeResponse(client);
+            assertThat(script).succeedsWithin(PATIENCE);
         }
     }
 
     @Test
     void endlessOutputAfterTheResponseToHeadIsStopped() throws Exception {
         start(0);
-        try (RawHttp client = begin("HEAD /"); ScriptRun run = new ScriptRun(php)) {
+        try (RawHttp client = begin("HEAD /");
+                ScriptRun run = new ScriptRun(php)) {
             CompletableFuture<?> script = printLargeResponse(run);
 
             assertThat(client.head().header("content-length")).isEqualTo("24000000");
@@ -178,7 +214,8 @@ final class PhpServerTest {
     }
 
     private void assertUploadArrives(String address, int bytes) throws IOException {
-        try (RawHttp client = upload(address, bytes, bytes); ScriptRun run = new ScriptRun(php)) {
+        try (RawHttp client = upload(address, bytes, bytes);
+                ScriptRun run = new ScriptRun(php)) {
             assertThat(run.body.length()).isEqualTo(bytes);
             assertThat(run.variables).containsEntry("REMOTE_ADDR", address).containsEntry("CONTENT_LENGTH", "" + bytes);
             run.finish("\r\n");
@@ -212,7 +249,8 @@ final class PhpServerTest {
         List<RawHttp> waiting = new ArrayList<>();
         try {
             for (int i = 0; i < 100; i++) {
-                waiting.add(begin("POST /", "Content-Length: 9", "Expect: 100-continue", "Cookie: " + "c".repeat(5_000)));
+                waiting.add(
+                        begin("POST /", "Content-Length: 9", "Expect: 100-continue", "Cookie: " + "c".repeat(5_000)));
                 assertThat(waiting.get(i).head().status()).isEqualTo(100);
             }
             assertUploadArrives("192.0.2.1", 10);
@@ -240,12 +278,22 @@ final class PhpServerTest {
     @Test
     void anInternalRedirectKeepsOnlyTheHeadersThatApplyToTheFile() throws IOException {
         start(0);
-        assertThat(answer("x-accel-redirect: /private/a\nContent-Length: 99\nContent-Encoding: gzip\nSet-Cookie: a=1\n\nignored").body())
+        assertThat(answer(
+                                "x-accel-redirect: /private/a\nContent-Length: 99\nContent-Encoding: gzip\nSet-Cookie: a=1\n\nignored")
+                        .body())
                 .isEqualTo("/private/a [Set-Cookie: a=1]");
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"X-Accel-Expires", "x-accel-buffering", "X-SENDFILE", "X-LIGHTTPD-send-file", "Keep-Alive", "X-Scrimp-Error"})
+    @ValueSource(
+            strings = {
+                "X-Accel-Expires",
+                "x-accel-buffering",
+                "X-SENDFILE",
+                "X-LIGHTTPD-send-file",
+                "Keep-Alive",
+                "X-Scrimp-Error"
+            })
     void headersForTheServerDoNotReachTheClient(String name) throws IOException {
         start(0);
         Reply reply = answer(name + ": internal\n\nbody");
@@ -255,7 +303,15 @@ final class PhpServerTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"X-Sendfile: /a, 502", "Status: 204, 204", "Status: 205, 205", "Status: 304, 304", "Status: 99, 502", "Bad Name: a, 502", "Location: /a, 302"})
+    @CsvSource({
+        "X-Sendfile: /a, 502",
+        "Status: 204, 204",
+        "Status: 205, 205",
+        "Status: 304, 304",
+        "Status: 99, 502",
+        "Bad Name: a, 502",
+        "Location: /a, 302"
+    })
     void aHeadWithoutABodyDeterminesTheStatus(String line, int status) throws IOException {
         start(0);
         assertThat(answer(line + "\n\n").status()).isEqualTo(status);
@@ -270,10 +326,14 @@ final class PhpServerTest {
         "/,     false, /public,    /admin,        /public/admin, /index.php",
         "/,     true,  /status,    /admin,        /status,       /index.php"
     })
-    void aScriptSeesThePublicPathUnlessARewriteSelectsItsRoute(String from, boolean whole, String to, String target, String uri, String name) throws IOException {
+    void aScriptSeesThePublicPathUnlessARewriteSelectsItsRoute(
+            String from, boolean whole, String to, String target, String uri, String name) throws IOException {
         start(0, new RewriteSpec(List.of(from), whole, to, ""));
-        try (RawHttp client = begin("GET " + target, "X-Forwarded-Prefix: /forged"); ScriptRun run = new ScriptRun(php)) {
-            assertThat(run.variables).containsEntry("REQUEST_URI", uri).containsEntry("SCRIPT_NAME", name)
+        try (RawHttp client = begin("GET " + target, "X-Forwarded-Prefix: /forged");
+                ScriptRun run = new ScriptRun(php)) {
+            assertThat(run.variables)
+                    .containsEntry("REQUEST_URI", uri)
+                    .containsEntry("SCRIPT_NAME", name)
                     .doesNotContainKeys("HTTP_X_FORWARDED_PREFIX", "HTTP_SCRIMP_CGI");
             run.finish("Location: " + uri + "\n\n");
             assertThat(client.reply().status()).isEqualTo(302);
