@@ -6,6 +6,7 @@ import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.SimpleChannelInboundHandler;
+import io.netty.channel.WriteBufferWaterMark;
 import io.scrimplb.proxy.exchange.Exchange;
 import io.scrimplb.proxy.exchange.ResponderStream;
 import io.scrimplb.proxy.filter.Responder;
@@ -41,6 +42,9 @@ public final class ResponderListener {
     /** The longest pause of a download that a load balancer can be configured to allow. */
     private static final Duration MAX_PAUSE = Duration.ofDays(30);
 
+    /** Pauses a responder as soon as one piece of its response is waiting, because a backend has little memory. */
+    private static final WriteBufferWaterMark WATER_MARK = new WriteBufferWaterMark(8 * 1024, 16 * 1024);
+
     private final H1Resources h1;
     private final ListenerCounters counters = new ListenerCounters("", 1);
 
@@ -67,6 +71,7 @@ public final class ResponderListener {
             @Override
             protected void initChannel(Channel channel) {
                 ClientAddresses.markShared(channel);
+                channel.config().setWriteBufferWaterMark(WATER_MARK);
                 h1.loop.memory().watch(channel);
                 channel.pipeline().addLast(new H1ClientConnection(h1, new ListenerHandle(counters, responder), null));
             }

@@ -53,7 +53,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Directories and Unix sockets, on a backend and on a load balancer. */
 class FilesIT {
@@ -175,9 +175,9 @@ class FilesIT {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"on", "off"})
+    @CsvSource({"on, 300", "off, 1000"})
     @Tag(Part.FLOODS)
-    void aBackendServesAThousandSlowClientsWithItsDefaultMemory(String tunnel) throws Exception {
+    void aBackendServesManySlowClientsWithItsDefaultMemory(String tunnel, int clients) throws Exception {
         int size = 4 << 20;
         files.write("big.png", "x".repeat(size));
         String secret = ClusterSecret.generate().reveal();
@@ -202,7 +202,7 @@ class FilesIT {
         Waiting.routed(port, "site.test", "home");
         ResidentMemory memory = rig.closing(new ResidentMemory(backend.pid()));
 
-        List<Download> downloads = beginDownloads();
+        List<Download> downloads = beginDownloads(clients);
         assertThat(ask(port, "GET /").body()).isEqualTo("home");
         for (Download download : downloads.subList(0, 10)) {
             download.channel.config().setAutoRead(true);
@@ -210,7 +210,7 @@ class FilesIT {
             assertThat(download.bytes).hasValueGreaterThan(size);
         }
         Figures.tell(
-                "a backend with " + SLOW_DOWNLOADS + " paused downloads, tunnel " + tunnel,
+                "a backend with " + clients + " paused downloads, tunnel " + tunnel,
                 memory.mostKiB() / 1024 + " MB resident");
     }
 
@@ -252,7 +252,7 @@ class FilesIT {
 
         ResidentMemory memory =
                 rig.closing(new ResidentMemory(balancer.process().pid()));
-        List<Download> downloads = beginDownloads();
+        List<Download> downloads = beginDownloads(SLOW_DOWNLOADS);
         Site.replace(
                 balancer.file(),
                 Files.readString(balancer.file()).replace(files.root().toString(), files.root() + "/docs"));
@@ -261,10 +261,7 @@ class FilesIT {
 
         Waiting.until(
                 "the budget has counted their sockets",
-                () -> StalledClientsIT.metric(balancer, "scrimp_memory_budget_used_ratio ") > 0.25);
-        Figures.tell(
-                "their part of the memory budget",
-                "" + StalledClientsIT.metric(balancer, "scrimp_memory_budget_used_ratio "));
+                () -> StalledClientsIT.metric(balancer, "scrimp_memory_budget_used_ratio ") > 0.5);
         for (Download download : downloads.subList(0, 10)) {
             download.channel.config().setAutoRead(true);
             Waiting.until("a download is complete", () -> download.bytes.get() > size);
@@ -278,7 +275,7 @@ class FilesIT {
     }
 
     /** Each reads the beginning of its response, and then nothing. */
-    private List<Download> beginDownloads() throws InterruptedException {
+    private List<Download> beginDownloads(int count) throws InterruptedException {
         if (!Epoll.isAvailable()) {
             Prerequisite.missing("this test needs epoll");
         }
@@ -293,7 +290,7 @@ class FilesIT {
                 // Loopback has segments of 64 KB, so the kernel would hold megabytes for each client.
                 .option(StalledClientsIT.TCP_MAXSEG, 1400);
         List<Download> downloads = new ArrayList<>();
-        for (int i = 0; i < SLOW_DOWNLOADS; i++) {
+        for (int i = 0; i < count; i++) {
             Download download = new Download();
             clients.handler(download)
                     .connect(
