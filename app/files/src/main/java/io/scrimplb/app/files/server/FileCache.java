@@ -45,7 +45,7 @@ final class FileCache {
     /** From this age, a hit has the response renewed in the background, which only checks the attributes of its files. */
     private static final long RENEWAL_NANOS = LIFETIME_NANOS * 3 / 4;
 
-    /** After this many renewals, the file is resolved and read again. */
+    /** After this many renewals, one request reads the file again while the others still use the cache. */
     private static final int MAX_RENEWALS = 60;
 
     /** Estimated heap use of an entry, and of each path and watch in it, excluding their text. */
@@ -197,9 +197,8 @@ final class FileCache {
             if (age >= LIFETIME_NANOS || content.watched().hasChanged()) {
                 return null;
             }
-            if (age >= RENEWAL_NANOS
-                    && content.renewals() < MAX_RENEWALS
-                    && !content.renewing().getAndSet(true)) {
+if (age >= RENEWAL_NANOS && !content.renewing().getAndSet(true)) {
+if (content.renewals() == MAX_RENEWALS) { return null; }
                 key.site().disk().execute(() -> renew(key));
             }
             return new Response(content.head(), Unpooled.wrappedBuffer(content.body()), null);
