@@ -3,6 +3,7 @@ package io.scrimplb.proxy.filter;
 import io.scrimplb.proxy.http.ForwardedClient;
 import io.scrimplb.proxy.http.HeaderEdit;
 import io.scrimplb.proxy.http.HeaderEdits;
+import io.scrimplb.proxy.http.HeaderList;
 import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.http.RequestHead;
 import io.scrimplb.proxy.spec.CompressSpec;
@@ -33,7 +34,7 @@ public abstract class ParsedRequest implements FilteredRequest {
                 head.text(head.hostStart, head.hostEnd).toLowerCase(Locale.ROOT),
                 head.text(head.pathStart, head.targetEnd),
                 head.path().decodedText(),
-                head.lines.toList(line -> true),
+                new HeaderList(head.lines),
                 client,
                 secure);
     }

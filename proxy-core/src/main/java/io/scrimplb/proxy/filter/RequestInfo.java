@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.filter;
 
+import io.scrimplb.proxy.http.HeaderList;
 import io.scrimplb.proxy.http.HttpHeader;
 import java.net.InetAddress;
 import java.util.ArrayList;
@@ -26,7 +27,7 @@ public record RequestInfo(
         InetAddress client,
         boolean secure) {
     public RequestInfo {
-        headers = List.copyOf(headers);
+        headers = headers instanceof HeaderList ? headers : List.copyOf(headers);
     }
 
     /** Returns the first value of a header. The name is case-insensitive. */
@@ -37,10 +38,8 @@ public record RequestInfo(
     /** Returns the values of all headers with the given name, which is case-insensitive. */
     public List<String> values(String name) {
         List<String> values = new ArrayList<>();
-        for (HttpHeader header : headers) {
-            if (header.is(name)) {
-                values.add(header.value());
-            }
+        for (int i = HeaderList.find(headers, name, 0); i >= 0; i = HeaderList.find(headers, name, i + 1)) {
+            values.add(headers.get(i).value());
         }
         return values;
     }

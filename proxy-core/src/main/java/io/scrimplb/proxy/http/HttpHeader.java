@@ -33,12 +33,8 @@ public record HttpHeader(String name, String value) {
 
     /** Returns the value of the first header with the given name, ignoring case. */
     public static Optional<String> first(List<HttpHeader> headers, String name) {
-        for (HttpHeader header : headers) {
-            if (header.is(name)) {
-                return Optional.of(header.value);
-            }
-        }
-        return Optional.empty();
+        int index = HeaderList.find(headers, name, 0);
+        return index < 0 ? Optional.empty() : Optional.of(headers.get(index).value);
     }
 
     /** Returns whether this header has the given name, ignoring case. */

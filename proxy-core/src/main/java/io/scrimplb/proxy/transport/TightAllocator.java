@@ -26,8 +26,8 @@ public final class TightAllocator extends AbstractByteBufAllocator {
      */
     private static final int POOLED_BYTES = 1024;
 
-    /** The sizes for {@link #affordableReadBytes}. The largest still fits in the CPU's L2 cache. */
-    private static final int LARGE_READ_BYTES = 256 * 1024;
+    /** The sizes for {@link #affordableReadBytes}. */
+    private static final int LARGE_READ_BYTES = 512 * 1024;
 
     private static final int SMALL_READ_BYTES = 12 * 1024;
 
@@ -50,10 +50,10 @@ public final class TightAllocator extends AbstractByteBufAllocator {
      */
     public static int affordableReadBytes() {
         long used = unpooledBytes();
-        if (used < MemoryBudget.DIRECT_BYTES / 8) {
-            return LARGE_READ_BYTES;
-        }
-        return used < MemoryBudget.DIRECT_BYTES / 4 ? ReceiveBuffer.BYTES : SMALL_READ_BYTES;
+        int least = used < MemoryBudget.DIRECT_BYTES / 4 ? ReceiveBuffer.BYTES : SMALL_READ_BYTES;
+        // Larger reads may fill an eighth of the memory, and each takes at most a sixth of what is left of that.
+        long share = (MemoryBudget.DIRECT_BYTES / 8 - used) / 6;
+        return (int) Math.max(least, Math.min(share, LARGE_READ_BYTES));
     }
 
     /** Returns whether a buffer is at least three quarters full. Such a buffer is not worth shrinking. */

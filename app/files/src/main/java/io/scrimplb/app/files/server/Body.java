@@ -13,6 +13,6 @@ interface Body {
     /** Returns an estimate of the heap that this body occupies. */
     long heldBytes();
 
-    /** Closes the file, if there is one. Blocks. */
+    /** Closes the file, if there is one. Reading the last piece also closes it. Blocks. */
     default void close() {}
 }

@@ -64,10 +64,10 @@ final class Download {
     }
 
     private void stop() {
-        if (reading == null) {
-            disk.execute(body::close);
-        } else {
+        if (reading != null) {
             reading.cancel();
+        } else if (body.hasMore()) {
+            disk.execute(body::close);
         }
     }
 }

@@ -59,6 +59,9 @@ final class FileBody implements Body {
             throw e;
         }
         remainingBytes -= size;
+        if (!hasMore()) {
+            close();
+        }
         return piece;
     }
 

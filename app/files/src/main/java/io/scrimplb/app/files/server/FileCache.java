@@ -5,7 +5,6 @@ import io.netty.buffer.Unpooled;
 import io.scrimplb.app.files.disk.Quota;
 import io.scrimplb.proxy.filter.RequestInfo;
 import io.scrimplb.proxy.http.EncodedHead;
-import io.scrimplb.proxy.http.HttpHeader;
 import io.scrimplb.proxy.spec.LocalContent;
 import io.scrimplb.proxy.transport.ClientAddresses;
 import java.io.IOException;
@@ -47,6 +46,18 @@ final class FileCache {
 
     /** After this many renewals, one request reads the file again while the others still use the cache. */
     private static final int MAX_RENEWALS = 60;
+
+    /** The request headers on which a response can depend. */
+    private static final String[] KEY_HEADERS = {
+        "Accept-Encoding",
+        "Range",
+        "If-Range",
+        "If-Match",
+        "If-None-Match",
+        "If-Modified-Since",
+        "If-Unmodified-Since",
+        LocalContent.FILE_HEADER
+    };
 
     /** Estimated heap use of an entry, and of each path and watch in it, excluding their text. */
     private static final int OVERHEAD_BYTES = 400;
@@ -106,16 +117,13 @@ final class FileCache {
     Lookup lookUp(Site site, RequestInfo request) {
         String target = request.target();
         int question = target.indexOf('?');
-        StringBuilder key = new StringBuilder(64).append(target, 0, question < 0 ? target.length() : question);
-        for (HttpHeader header : request.headers()) {
-            if (header.is("Accept-Encoding")
-                    || header.is("Range")
-                    || header.is(LocalContent.FILE_HEADER)
-                    || header.name().regionMatches(true, 0, "If-", 0, 3)) {
-                key.append('\n').append(header.name()).append(':').append(header.value());
+        String key = question < 0 ? target : target.substring(0, question);
+        for (String name : KEY_HEADERS) {
+            if (request.header(name).isPresent()) {
+                key += "\r" + name + ":" + String.join("\n", request.values(name));
             }
         }
-        return new Lookup(new Key(site, key.toString()), request.client());
+        return new Lookup(new Key(site, key), request.client());
     }
 
     /** Removes the entries of a directory that is no longer served. */
@@ -197,8 +205,10 @@ final class FileCache {
             if (age >= LIFETIME_NANOS || content.watched().hasChanged()) {
                 return null;
             }
-if (age >= RENEWAL_NANOS && !content.renewing().getAndSet(true)) {
-if (content.renewals() == MAX_RENEWALS) { return null; }
+            if (age >= RENEWAL_NANOS && !content.renewing().getAndSet(true)) {
+                if (content.renewals() == MAX_RENEWALS) {
+                    return null;
+                }
                 key.site().disk().execute(() -> renew(key));
             }
             return new Response(content.head(), Unpooled.wrappedBuffer(content.body()), null);
