@@ -36,15 +36,16 @@ class SiteRulesIT {
         write("site/admin/a.txt", "open");
         write("site/content/uploads/d/index.php", "<?php echo 'ran';");
         write("storage/a.txt", "stored");
+        write("invoices/a.txt", "invoice");
         Files.createSymbolicLink(file("site/storage"), file("storage"));
         Files.createSymbolicLink(file("site/etc"), Path.of("/etc"));
         Scrimp balancer = start("{dir: 'WWW/site', fallback: /index.php, no-scripts-in: uploads, follow-links: true,"
-                + " internal: [/data/anna, '/dl=WWW/storage'], php: '" + PhpFpm.start(rig, directory) + "'}");
+                + " internal: [/data/anna, '/dl=WWW/invoices'], php: '" + PhpFpm.start(rig, directory) + "'}");
 
         assertThat(get("/data/").status()).isEqualTo(403);
         assertThat(get("/data/anna/secret.txt").status()).isEqualTo(404);
         assertThat(get("/?f=/data/anna/secret.txt").body()).isEqualTo("secret");
-        assertThat(get("/?f=/dl/a.txt").body()).isEqualTo("stored");
+        assertThat(get("/?f=/dl/a.txt").body()).isEqualTo("invoice");
         assertThat(get("/?f=/admin/a.txt").status()).isEqualTo(502);
         assertThat(get("/content/uploads/d/").status()).isEqualTo(403);
         assertThat(get("/contact.php").body()).isEqualTo("home");
