@@ -1,43 +1,32 @@
 package io.scrimplb.app.it;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
 import io.scrimplb.app.monitoring.console.Browser;
 import io.scrimplb.app.routing.local.RawHttp;
 import io.scrimplb.app.routing.local.RawHttp.Reply;
 import io.scrimplb.testing.Part;
-import io.scrimplb.testing.Prerequisite;
-import java.awt.image.BufferedImage;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.util.List;
-import java.util.Map;
-import java.util.Random;
-import javax.imageio.ImageIO;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
+import static org.assertj.core.api.Assertions.assertThat;
 
 /** Debian's WordPress with php-fpm and MariaDB. The load balancer is the only web server. */
 @Tag(Part.BROWSERS)
 class WordPressIT {
 
-    private static final Path WORDPRESS = Path.of("/usr/share/wordpress");
+    private static final String CONTENT = "/var/lib/wordpress/wp-content";
 
     private static final String WP_CONFIG = """
             <?php
             define('DB_NAME', 'blog');
             define('DB_USER', 'blog');
             define('DB_PASSWORD', 'SECRET');
-            define('DB_HOST', 'localhost:%s');
+            define('DB_HOST', 'localhost:/run/db.sock');
             define('DISABLE_WP_CRON', true);
             define('FS_METHOD', 'direct');
-            $table_prefix = 'wp_';
-            require_once ABSPATH . 'wp-settings.php';
             """;
 
     /** Neither WordPress nor its pages may ask the Internet. */
@@ -48,17 +37,14 @@ class WordPressIT {
             add_filter('pre_option_show_avatars', '__return_zero');
             """;
 
-    private static final String APPLICATIONS = """
-            [ { "name": "blog", "listen-port": %1$d, "timeouts": { "first-byte": "10m" },
-                "files": { "dir": "%2$s/blog", "fallback": "/index.php", "php": "unix:%2$s/fpm.sock" } },
-              { "name": "uploads", "listen-port": %1$d, "paths": ["/wp-content/uploads"], "files": "%2$s/blog" },
-              { "name": "filtered", "listen-port": %1$d, "domains": "filtered.test",
-                "files": { "dir": "%2$s/blog", "php": "unix:%2$s/fpm.sock" },
-                "filters": [ { "when": { "paths": ["/wp-content/uploads"], "suffixes": [".php"] },
-                               "respond": { "status": 404 } } ] } ]
+    /** Serves the same directory, but blocks uploaded scripts with a filter instead of {@code no-scripts-in}. */
+    private static final String FILTERED = """
+            domains: filtered.example.com
+            files: {dir: /srv/wordpress, php: "unix:/run/php/php-fpm.sock", follow-links: true}
+            filters:
+              - when: {paths: /wp-content/uploads, suffixes: .php}
+                respond: 404
             """;
-
-    private static final String PASSWORD = "a long Password 4 this test";
 
     @RegisterExtension
     final Rig rig = new Rig();
@@ -66,96 +52,83 @@ class WordPressIT {
     @TempDir
     Path directory;
 
-    private int port;
+    private RecipeSite site;
 
     @Test
     void isInstalledAndUsedInABrowserWhileUploadsDoNotRunAndNoSourceIsSent() throws Exception {
-        if (!Files.isDirectory(WORDPRESS.resolve("wp-content/themes/twentytwentythree"))) {
-            Prerequisite.missing("WordPress is missing: apt-get install wordpress wordpress-theme-twentytwentythree");
-        }
-        Path blog = directory.resolve("blog");
+        site = new RecipeSite(rig, directory, "WordPress", "wordpress", "wordpress-theme-twentytwentythree", "mariadb-server");
         startDatabase();
-        // Debian's directory has links that lead out of it.
-        assertThat(rig.installed("cp", "coreutils", directory, Map.of(), "-rL", WORDPRESS.toString(), "blog")
-                        .awaitExit())
-                .isZero();
-        Files.writeString(blog.resolve("wp-config.php"), WP_CONFIG.formatted(directory.resolve("db.sock")));
-        Files.writeString(
-                Files.createDirectories(blog.resolve("wp-content/mu-plugins")).resolve("offline.php"), OFFLINE);
-        port = Ports.listen();
-        JsonNode applications = new ObjectMapper().readTree(APPLICATIONS.formatted(port, directory));
-        Scrimp balancer = new Site(rig, directory)
-                .balancer(config -> config.putObject("load-balancer-config").set("static-backends", applications))
-                .process();
+        site.runDocumentedCommands();
+        site.write("/etc/wordpress/config-example.com.php", WP_CONFIG);
+        site.write(CONTENT + "/mu-plugins/offline.php", OFFLINE);
+        site.addApplication("filtered", FILTERED);
+        Scrimp balancer = site.startBalancer();
 
-        assertThat(get("/").status()).as("without php-fpm").isEqualTo(502);
-        balancer.awaitLog("application blog: This machine cannot reach php-fpm at unix:" + directory);
-        PhpFpm.start(rig, directory);
+        assertThat(site.get("/").status()).as("without php-fpm").isEqualTo(502);
+        balancer.awaitLog("application wordpress: This machine cannot reach php-fpm at unix:/run/php");
+        site.startPhp();
         Waiting.until(
                 "WordPress reaches its database",
-                () -> get("/").header("location").endsWith("/wp-admin/install.php"));
+                () -> site.get("/").header("location").endsWith("/wp-admin/install.php"));
 
-        useInBrowser(rig.closing(Browser.start()), "http://localhost:" + port);
-        attack(blog);
-        uploadInChunks(blog);
+        Browser browser = site.startBrowser();
+        installAndLogIn(browser);
+        publishPostWithPicture(browser);
+        RecipeSite.assertNoErrors(browser);
+        attack();
+        uploadInChunks();
     }
 
-    private void startDatabase() throws IOException {
+    private void startDatabase() throws Exception {
         // A directory is an empty database.
-        Files.createDirectories(directory.resolve("db/blog"));
-        rig.installed(
-                "mariadbd",
-                "mariadb-server",
-                directory,
-                Map.of(),
-                "--no-defaults",
-                "--datadir=" + directory.resolve("db"),
-                "--socket=" + directory.resolve("db.sock"),
-                "--skip-networking",
-                "--skip-grant-tables",
-                "--user=" + System.getProperty("user.name"),
-                "--innodb-log-file-size=8M",
-                "--innodb-buffer-pool-size=16M",
-                "--innodb-flush-log-at-trx-commit=0",
-                "--debug-no-sync");
+        site.run("mkdir -p /srv/db/blog");
+        site.start("mariadbd --no-defaults --datadir=/srv/db --socket=/run/db.sock --skip-networking --user=root"
+                + " --skip-grant-tables --innodb-log-file-size=8M --innodb-buffer-pool-size=16M");
     }
 
-    private void useInBrowser(Browser browser, String site) throws IOException {
-        browser.open(site + "/");
+    private void installAndLogIn(Browser browser) {
+        browser.open(site.url("/"));
         browser.type("#weblog_title", "Scrimping");
         browser.type("#user_login", "anna");
         browser.type("#admin_email", "anna@example.com");
         Waiting.until(
                 "WordPress has suggested a password",
                 () -> !"".equals(browser.run("return document.querySelector('#pass1').value")));
-        submit(browser, "#setup", "pass1.value = pass2.value = '" + PASSWORD + "'; pass2.disabled = false");
+        submit(browser, "#setup", "pass1.value = pass2.value = '" + RecipeSite.PASSWORD + "'; pass2.disabled = false");
         await(browser, "h1", "Success");
 
-        browser.open(site + "/wp-admin");
-        submit(browser, "#loginform", "user_login.value = 'anna'; user_pass.value = '" + PASSWORD + "'");
+        browser.open(site.url("/wp-admin"));
+        submit(browser, "#loginform", "user_login.value = 'anna'; user_pass.value = '" + RecipeSite.PASSWORD + "'");
         await(browser, "#wpbody h1", "Dashboard");
+    }
 
-        BufferedImage picture = new BufferedImage(200, 120, BufferedImage.TYPE_INT_RGB);
-        Random noise = new Random(1);
-        picture.setRGB(0, 0, 200, 120, noise.ints(200 * 120).toArray(), 0, 200);
-        ImageIO.write(picture, "png", directory.resolve("noise.png").toFile());
-        browser.open(site + "/wp-admin/media-new.php?browser-uploader");
-        browser.choose("#async-upload", directory.resolve("noise.png"));
+    private void publishPostWithPicture(Browser browser) throws IOException {
+        browser.open(site.url("/wp-admin/media-new.php?browser-uploader"));
+        browser.choose("#async-upload", site.picture());
         browser.click("#html-upload");
-        Waiting.until(
-                "the library shows the picture",
-                () -> Boolean.TRUE.equals(
-                        browser.run(
-                                "return [...document.images].some(one => one.src.includes('/uploads/') && one.naturalWidth > 0)")));
+        RecipeSite.awaitPicture(browser, "/uploads/");
 
-        browser.open(site + "/wp-admin/options-permalink.php");
+        browser.open(site.url("/wp-admin/options-permalink.php"));
         browser.click("#permalink-input-post-name");
         browser.click("#submit");
         Waiting.until(
                 "the permalinks are saved",
-                () -> get("/?p=1").header("location").equals(site + "/hello-world/"));
-        browser.open(site + "/hello-world/");
+                () -> site.get("/?p=1").header("location").equals(site.url("/hello-world/")));
+        browser.open(site.url("/hello-world/"));
         await(browser, "h1.wp-block-post-title", "Hello world!");
+
+        // The block editor finds the picture and saves the post through the REST API, which needs the front controller.
+        browser.open(site.url("/wp-admin/post-new.php"));
+        browser.awaitText(".edit-post-header", "Publish");
+        browser.run("""
+                return wp.apiFetch({path: '/wp/v2/media'}).then(([picture]) => {
+                  const editor = wp.data.dispatch('core/editor');
+                  editor.editPost({title: 'Small servers', status: 'publish', content: `<img src="${picture.source_url}">`});
+                  return editor.savePost();
+                })""");
+        browser.open(site.url("/small-servers/"));
+        await(browser, "h1.wp-block-post-title", "Small servers");
+        site.assertIsUploadedPicture(browser, RecipeSite.awaitPicture(browser, "/noise.png"));
     }
 
     /** The scripts of these pages move the focus and empty the fields at times of their own, so typing is not steady. */
@@ -171,12 +144,12 @@ class WordPressIT {
                         .contains(text));
     }
 
-    private void attack(Path blog) throws IOException {
-        String script = "<?php touch('" + directory.resolve("ran") + "'); // SECRET";
-        for (String name : List.of("shell.php", "index.php")) {
-            Files.writeString(blog.resolve("wp-content/uploads").resolve(name), script);
+    private void attack() throws IOException {
+        for (String name : List.of("uploads/shell.php", "uploads/index.php", "uploads/d/index.php", "plugins/form/uploads/shell.php")) {
+            site.write(CONTENT + "/" + name, "<?php touch('" + CONTENT + "/ran'); // SECRET");
         }
-        Files.copy(blog.resolve("wp-config.php"), blog.resolve("wp-config.php.bak"));
+        site.write("/srv/wordpress/wp-config.php.bak", WP_CONFIG);
+        site.assertPrivate("/wp-content/uploads/d/", "/wp-content/plugins/form/uploads/shell.php");
         for (String path : List.of(
                 "/wp-content/uploads/shell.php",
                 "/wp-content/uploads/shell.php/x.png",
@@ -191,37 +164,33 @@ class WordPressIT {
                 "/wp-config.php.",
                 "/wp-config.php%20",
                 "/.htaccess")) {
-            for (String host : List.of("localhost", "filtered.test")) {
-                Reply reply = RawHttp.ask(port, "GET " + path, "Host: " + host + ":" + port);
+            for (String host : List.of("blog.example.com", "filtered.example.com")) {
+                Reply reply = site.ask(host, "GET " + path);
                 assertThat(reply.status()).as(host + path).isIn(301, 400, 403, 404);
                 assertThat(reply.body()).as(host + path).doesNotContain("SECRET");
             }
         }
-        Reply configuration = get("/wp-config.php");
-        assertThat(configuration.body()).doesNotContain("SECRET");
+        Reply configuration = site.get("/wp-config.php");
+        assertThat(configuration.body()).doesNotContain("SECRET", "<?php");
         // Dot segments are removed first, so this request runs the script too, and does not get its source as an
         // upload.
-        Reply byDotSegments = get("/wp-content/uploads/../../wp-config.php");
+        Reply byDotSegments = site.get("/wp-content/uploads/../../wp-config.php");
         assertThat(byDotSegments.status()).isEqualTo(configuration.status());
-        assertThat(byDotSegments.body()).doesNotContain("SECRET");
-        assertThat(directory.resolve("ran")).doesNotExist();
+        assertThat(byDotSegments.body()).doesNotContain("SECRET", "<?php");
+        assertThat(site.file(CONTENT + "/ran")).doesNotExist();
     }
 
-    private void uploadInChunks(Path blog) throws IOException {
-        Files.writeString(
-                blog.resolve("echo.php"),
+    private void uploadInChunks() throws IOException {
+        site.write("/srv/wordpress/echo.php",
                 "<?php echo $_SERVER['REMOTE_ADDR'], $_SERVER['PATH_INFO'], ' ', file_get_contents('php://input');");
         String body = "0123456789".repeat(30_000);
-        try (RawHttp client = new RawHttp(port)) {
+        try (RawHttp client = site.connect()) {
             client.begin(
-                    "PUT /echo.php/a%20b", "Transfer-Encoding: chunked", "X-Real-IP: 6.6.6.6", "X_Real_IP: 6.6.6.6");
+                    "PUT /echo.php/a%20b", "Host: blog.example.com", "Transfer-Encoding: chunked", "X-Real-IP: 6.6.6.6", "X_Real_IP: 6.6.6.6");
             client.send(Integer.toHexString(body.length()) + "\r\n" + body + "\r\n0\r\n\r\n");
 
             assertThat(client.reply().body()).isEqualTo("127.0.0.1/a b " + body);
         }
     }
 
-    private Reply get(String path) throws IOException {
-        return RawHttp.ask(port, "GET " + path, "Host: localhost:" + port);
-    }
 }

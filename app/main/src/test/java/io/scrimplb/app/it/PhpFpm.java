@@ -22,17 +22,9 @@ final class PhpFpm {
 
     /** Returns its address as the key {@code php} takes it. The socket is {@code fpm.sock} in the directory. */
     static String start(Rig rig, Path directory) throws IOException {
-        String program;
-        // Its name ends with its version.
-        try (Stream<Path> programs = Files.list(Path.of("/usr/sbin"))) {
-            program = programs.map(file -> file.getFileName().toString())
-                    .filter(name -> name.startsWith("php-fpm"))
-                    .findAny()
-                    .orElse("php-fpm");
-        }
         Path file = Files.writeString(directory.resolve("fpm.conf"), CONFIGURATION.formatted(directory));
         rig.installed(
-                program,
+                program(),
                 "php-fpm",
                 directory,
                 Map.of(),
@@ -43,5 +35,15 @@ final class PhpFpm {
         Path socket = directory.resolve("fpm.sock");
         Waiting.until("php-fpm listens", () -> Files.exists(socket));
         return "unix:" + socket;
+    }
+
+    /** Returns the name of the program, which ends with its version. */
+    static String program() throws IOException {
+        try (Stream<Path> programs = Files.list(Path.of("/usr/sbin"))) {
+            return programs.map(file -> file.getFileName().toString())
+                    .filter(name -> name.startsWith("php-fpm"))
+                    .findAny()
+                    .orElse("php-fpm");
+        }
     }
 }

@@ -18,7 +18,7 @@ import java.util.stream.Stream;
 /** A client that sends its bytes as they are, which libraries do not. Each character stands for one byte. */
 public final class RawHttp implements AutoCloseable {
 
-    private final Socket socket = new Socket();
+    private final Socket socket;
     private final InputStream in;
 
     /** @param headers names in lower case; several lines are joined by a bar */
@@ -30,6 +30,12 @@ public final class RawHttp implements AutoCloseable {
     }
 
     public RawHttp(int port) throws IOException {
+        this(new Socket(), port);
+    }
+
+    /** Connects the given socket, which may use TLS. */
+    public RawHttp(Socket socket, int port) throws IOException {
+        this.socket = socket;
         socket.setSoTimeout(PATIENCE_MILLIS);
         // Small, so that a client that does not read soon holds up the server.
         socket.setReceiveBufferSize(16 * 1024);
