@@ -1,8 +1,8 @@
 package io.scrimplb.app.it;
 
-import java.nio.file.Path;
 import io.scrimplb.app.monitoring.console.Browser;
 import io.scrimplb.testing.Part;
+import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -51,8 +51,16 @@ class DokuWikiIT {
         browser.awaitText(".pageId", "notes:сервер");
 
         RecipeSite.assertNoErrors(browser);
-        site.assertPrivate("/.htaccess.dist", "/VERSION", "/bin/indexer.php", "/inc/init.php", "/inc/lang/en/login.txt",
-                "/vendor/autoload.php", "/conf/users.auth.php", "/data/media/noise.png", "/lib/tpl/../../data/media/noise.png",
+        site.assertPrivate(
+                "/.htaccess.dist",
+                "/VERSION",
+                "/bin/indexer.php",
+                "/inc/init.php",
+                "/inc/lang/en/login.txt",
+                "/vendor/autoload.php",
+                "/conf/users.auth.php",
+                "/data/media/noise.png",
+                "/lib/tpl/../../data/media/noise.png",
                 "/lib/tpl/..%2f..%2fdata/media/noise.png");
     }
 }

@@ -1,28 +1,28 @@
 package io.scrimplb.app.it;
 
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.util.List;
-import java.util.Map;
-import java.util.ArrayList;
-import java.util.TreeMap;
-import java.util.TreeSet;
-import java.util.Set;
-import java.util.Objects;
-import java.util.stream.Stream;
-import com.fasterxml.jackson.databind.ObjectMapper;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import io.scrimplb.app.routing.local.RawHttp;
 import io.scrimplb.app.routing.local.RawHttp.Reply;
 import io.scrimplb.testing.Part;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.assertj.core.api.SoftAssertions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
-import org.assertj.core.api.SoftAssertions;
-import static org.assertj.core.api.Assertions.assertThat;
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 /**
  * Sends the requests in {@code php-beside-nginx.txt} to nginx and to Scrimp LB, which share a directory and php-fpm, and
@@ -41,7 +41,7 @@ class PhpBesideNginxIT {
               access_log off; absolute_redirect off;
               client_body_temp_path t; proxy_temp_path t; fastcgi_temp_path t; uwsgi_temp_path t; scgi_temp_path t;
               types { text/html html; image/png png; }
-              map $uri $realm { ~^/members/ Members; default off; }
+              map $http_x_area $realm { members Members; default off; }
               server {
                 listen 127.0.0.1:%d; server_name site.test; root %s; index index.php index.html;
                 auth_basic $realm; auth_basic_user_file users;
@@ -64,7 +64,7 @@ class PhpBesideNginxIT {
             { "name": "site-%1$d", "listen-port": %1$d, "body-bytes": "1m",
               "files": { "dir": "%2$s", "php": "%3$s", "fallback": "/index.php",
                          "no-scripts-in": ["uploads"], "internal": ["/private"] },
-              "filters": [ { "when": { "paths": ["/members"] }, "auth": { "users": { "anna": "%4$s" } } } ] }
+              "filters": [ { "when": { "headers": { "X-Area": "members" } }, "auth": { "users": { "anna": "%4$s" } } } ] }
             """;
 
     /** The hash of the password "secret". */
@@ -86,11 +86,25 @@ class PhpBesideNginxIT {
 
     private static final Set<String> NOT_COMPARED = Set.of(
             // These name the server or the time.
-            "SERVER_SOFTWARE", "REQUEST_TIME", "REQUEST_TIME_FLOAT", "server", "date",
+            "SERVER_SOFTWARE",
+            "REQUEST_TIME",
+            "REQUEST_TIME_FLOAT",
+            "server",
+            "date",
             // Each server chooses its own framing.
-            "connection", "transfer-encoding", "content-length",
+            "connection",
+            "transfer-encoding",
+            "content-length",
+            // Only Scrimp LB compresses text by default.
+            "vary",
             // The load balancer adds its forwarding headers to every request.
-            "HTTP_X_FORWARDED_FOR", "HTTP_X_FORWARDED_HOST", "HTTP_X_FORWARDED_PORT", "HTTP_X_FORWARDED_PROTO", "HTTP_X_REAL_IP", "HTTP_X_REQUEST_ID", "HTTP_CDN_LOOP");
+            "HTTP_X_FORWARDED_FOR",
+            "HTTP_X_FORWARDED_HOST",
+            "HTTP_X_FORWARDED_PORT",
+            "HTTP_X_FORWARDED_PROTO",
+            "HTTP_X_REAL_IP",
+            "HTTP_X_REQUEST_ID",
+            "HTTP_CDN_LOOP");
 
     @RegisterExtension
     final Rig rig = new Rig();
@@ -115,18 +129,21 @@ class PhpBesideNginxIT {
         JsonNode own = new ObjectMapper().readTree(APPLICATION.formatted(direct, root, php, HASH));
         JsonNode announced = new ObjectMapper().readTree(APPLICATION.formatted(throughBackend, root, php, HASH));
         Site site = new Site(rig, directory);
-        site.balancer(config -> config.putObject("load-balancer-config").putArray("static-backends").add(own));
-        Path backend = site.backendFile(config -> config.putObject("backend-config").putArray("applications").add(announced));
+        site.balancer(config -> config.putObject("load-balancer-config")
+                .putArray("static-backends")
+                .add(own));
+        Path backend = site.backendFile(config ->
+                config.putObject("backend-config").putArray("applications").add(announced));
         rig.scrimp("backend", "-c", backend.toString()).start();
         for (int port : List.of(nginx, direct, throughBackend)) {
-            Waiting.until("port " + port + " answers", () -> RawHttp.ask(port, "GET /").status() == 200);
+            Waiting.until(
+                    "port " + port + " answers",
+                    () -> RawHttp.ask(port, "GET /").status() == 200);
         }
-        int caddy = Ports.any(); Files.writeString(directory.resolve("Caddyfile"), Files.readString(Path.of("/tmp/apps/Caddyfile")).formatted(caddy, root, php.replace("unix:", "unix/"), HASH)); rig.program(Path.of("/tmp/apps/caddy/bin/caddy"), "run", "--config", directory + "/Caddyfile"); Waiting.until("caddy", () -> RawHttp.ask(caddy, "GET /").status() == 200); StringBuilder out = new StringBuilder(); //TMP
 
         SoftAssertions softly = new SoftAssertions();
         for (Row row : readTable()) {
             Map<String, String> expected = observe(nginx, row.request());
-            { var a = differences(observe(direct, row.request()), expected); var b = differences(observe(throughBackend, row.request()), expected); Map<String,String> c = Map.of(); try { if (!a.isEmpty() && !row.request().contains("1048577")) c = observe(caddy, row.request()); } catch (Exception e) {} if (!a.equals(row.differences()) || !a.equals(b)) { out.append(row.request() + "\n"); for (String d : a) out.append("    " + d + "   CADDY " + c.get(d.split(":")[0]) + "\n"); if (!a.equals(b)) out.append("    BACKEND " + b + "\n"); } Files.writeString(Path.of("/tmp/apps/diff"), out); } //TMP
             for (int port : List.of(direct, throughBackend)) {
                 softly.assertThat(differences(observe(port, row.request()), expected))
                         .as("%s, served by the %s", row.request(), port == direct ? "load balancer" : "backend")
@@ -138,9 +155,24 @@ class PhpBesideNginxIT {
 
     private Path createSite() throws IOException {
         Path root = directory.toRealPath().resolve("site");
-        for (String name : List.of("index.php", "env.php", "a b+.php", "sub/index.php", "dir.php/index.php", "members/index.php",
-                "uploads/d/index.php", "sub/uploads/shell.php", "sub/index.html", "html/index.html", "bare/a.png",
-                "uploads/a.png", "private/a.png", "private/a b.png", "closed/a.png", ".env", "env.php.bak", "OLD.PHP")) {
+        for (String name : List.of(
+                "index.php",
+                "env.php",
+                "a b+.php",
+                "sub/index.php",
+                "dir.php/index.php",
+                "uploads/d/index.php",
+                "sub/uploads/shell.php",
+                "sub/index.html",
+                "html/index.html",
+                "bare/a.png",
+                "uploads/a.png",
+                "private/a.png",
+                "private/a b.png",
+                "closed/a.png",
+                ".env",
+                "env.php.bak",
+                "OLD.PHP")) {
             Files.createDirectories(root.resolve(name).getParent());
             Files.writeString(root.resolve(name), name.endsWith(".php") ? PRINT_VARIABLES : "the file " + name);
         }
@@ -158,7 +190,8 @@ class PhpBesideNginxIT {
         int port = Ports.any();
         Files.writeString(directory.resolve("users"), "anna:" + HASH + "\n");
         Path file = Files.writeString(directory.resolve("nginx.conf"), NGINX.formatted(port, root, php));
-        rig.installed("nginx", "nginx", directory, Map.of(), "-p", directory + "/", "-e", "error.log", "-c", file.toString());
+        rig.installed(
+                "nginx", "nginx", directory, Map.of(), "-p", directory + "/", "-e", "error.log", "-c", file.toString());
         return port;
     }
 
@@ -181,7 +214,8 @@ class PhpBesideNginxIT {
         seen.put("status", Integer.toString(reply.status()));
         if (reply.header("content-type").equals("application/x-variables")) {
             for (String line : reply.body().lines().toList()) {
-                String[] variable = line.replace(directory.toRealPath() + "/site", "ROOT").split("=", 2);
+                String[] variable =
+                        line.replace(directory.toRealPath() + "/site", "ROOT").split("=", 2);
                 seen.put(variable[0], variable[1]);
             }
         } else if (reply.status() < 300 || seen.containsKey("x-script")) {
@@ -216,8 +250,13 @@ class PhpBesideNginxIT {
         Set<String> names = new TreeSet<>(ours.keySet());
         names.addAll(nginx.keySet());
         names.removeIf(name -> Objects.equals(ours.get(name), nginx.get(name)));
-        Stream.of("status", "SCRIPT_FILENAME").filter(names::contains).findFirst().ifPresent(cause -> names.retainAll(Set.of(cause)));
-        return names.stream().map(name -> name + ": " + show(ours, name) + " <> " + show(nginx, name)).toList();
+        Stream.of("status", "SCRIPT_FILENAME")
+                .filter(names::contains)
+                .findFirst()
+                .ifPresent(cause -> names.retainAll(Set.of(cause)));
+        return names.stream()
+                .map(name -> name + ": " + show(ours, name) + " <> " + show(nginx, name))
+                .toList();
     }
 
     private static String show(Map<String, String> seen, String name) {

@@ -1,15 +1,16 @@
 package io.scrimplb.app.it;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.scrimplb.app.routing.local.RawHttp;
+import io.scrimplb.testing.Part;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import io.scrimplb.app.routing.local.RawHttp;
-import io.scrimplb.testing.Part;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
-import static org.assertj.core.api.Assertions.assertThat;
 
 /**
  * Tests the recipes for applications that Debian does not package. The directories have the applications' layouts, and
@@ -51,24 +52,38 @@ class PhpLayoutsIT {
     @Test
     void nextcloudGetsItsRoutesAndWebDavRequests() throws Exception {
         RecipeSite site = startNextcloud();
-        Map<String, String> assets = Map.of("/dist/core-main.js", "javascript", "/apps/files/js/main.mjs", "javascript",
-                "/apps/viewer/js/lib/decoder.wasm", "application/wasm", "/core/img/logo/logo.svg", "image/svg+xml");
+        Map<String, String> assets = Map.of(
+                "/dist/core-main.js",
+                "javascript",
+                "/apps/files/js/main.mjs",
+                "javascript",
+                "/apps/viewer/js/lib/decoder.wasm",
+                "application/wasm",
+                "/core/img/logo/logo.svg",
+                "image/svg+xml");
         for (Map.Entry<String, String> asset : assets.entrySet()) {
             site.write(NEXTCLOUD + asset.getKey(), "asset");
             assertThat(site.get(asset.getKey() + "?v=1").header("content-type")).contains(asset.getValue());
         }
-        for (String path : List.of("/", "/login", "/apps/files/", "/apps/theming/theme/dark.css", "/.well-known/webfinger",
+        for (String path : List.of(
+                "/",
+                "/login",
+                "/apps/files/",
+                "/apps/theming/theme/dark.css",
+                "/.well-known/webfinger",
                 "/apps/files/ajax/download.php")) {
             assertThat(site.get(path).body()).as(path).isEqualTo("GET /index.php []");
         }
         assertThat(site.get("/ocs-provider/").body()).isEqualTo("GET /ocs-provider/index.php []");
         assertThat(site.get("/ocs/v2.php/config").body()).isEqualTo("GET /ocs/v2.php [/config]");
         for (String path : List.of("/.well-known/caldav", "/.well-known/carddav")) {
-            assertThat(site.ask(CLOUD_HOST, "PROPFIND " + path).header("location")).isEqualTo("/remote.php/dav/");
+            assertThat(site.ask(CLOUD_HOST, "PROPFIND " + path).header("location"))
+                    .isEqualTo("/remote.php/dav/");
         }
         for (String method : List.of("GET", "OPTIONS", "PROPFIND", "REPORT", "MKCOL", "MOVE", "DELETE")) {
             for (String name : List.of("", ".gitignore", "data/a.txt", "code/index.php", "occ", "console.php", "a;b")) {
-                assertThat(site.ask(CLOUD_HOST, method + " /remote.php/dav/files/anna/" + name).body())
+                assertThat(site.ask(CLOUD_HOST, method + " /remote.php/dav/files/anna/" + name)
+                                .body())
                         .isEqualTo(method + " /remote.php [/dav/files/anna/" + name + "]");
             }
         }
@@ -84,9 +99,18 @@ class PhpLayoutsIT {
         RecipeSite site = startNextcloud();
         // The recipe does not name this second data directory, so only .htaccess protects it.
         site.write(NEXTCLOUD + "/old-data/.htaccess", DENY_ALL);
-        for (String path : List.of("/data/anna/files/secret.txt", "/data/anna/files/index.php", "/data/nextcloud.log",
-                "/old-data/anna/files/secret.txt", "/old-data/anna/files/index.php", "/config/config.php", "/lib/base.php",
-                "/3rdparty/composer.lock", "/.user.ini", "/occ", "/console.php")) {
+        for (String path : List.of(
+                "/data/anna/files/secret.txt",
+                "/data/anna/files/index.php",
+                "/data/nextcloud.log",
+                "/old-data/anna/files/secret.txt",
+                "/old-data/anna/files/index.php",
+                "/config/config.php",
+                "/lib/base.php",
+                "/3rdparty/composer.lock",
+                "/.user.ini",
+                "/occ",
+                "/console.php")) {
             site.write(NEXTCLOUD + path, "SECRET");
             site.assertPrivate(path, "/" + path, "/ocs/.." + path, path.replace("a", "%61"));
         }
@@ -110,8 +134,12 @@ class PhpLayoutsIT {
         site.write("/srv/shop/public/index.php", SCRIPT);
         site.write("/srv/shop/public/build/assets/app.js", "asset");
         site.write("/srv/shop/storage/app/public/avatars/anna.png", "avatar");
-        for (String name : List.of(".env", "storage/logs/laravel.log", "storage/app/private/invoice.pdf",
-                "storage/app/public/.gitignore", "storage/app/public/avatars/index.php")) {
+        for (String name : List.of(
+                ".env",
+                "storage/logs/laravel.log",
+                "storage/app/private/invoice.pdf",
+                "storage/app/public/.gitignore",
+                "storage/app/public/avatars/index.php")) {
             site.write("/srv/shop/" + name, "SECRET");
         }
         site.run("""
@@ -127,9 +155,18 @@ class PhpLayoutsIT {
         assertThat(site.get("/build/assets/app.js").body()).isEqualTo("asset");
         assertThat(site.get("/storage/avatars/anna.png").body()).isEqualTo("avatar");
         assertThat(site.get("/invoice?send=/private/invoice.pdf").body()).isEqualTo("SECRET");
-        site.assertPrivate("/../.env", "/private/invoice.pdf", "/storage/../private/invoice.pdf", "/storage/.gitignore",
-                "/storage/avatars/index.php", "/storage/avatars/index.php/a.png");
-        for (String path : List.of("/.env", "/storage/avatars/", "/storage/logs/laravel.log", "/invoice?send=/private/../../logs/laravel.log")) {
+        site.assertPrivate(
+                "/../.env",
+                "/private/invoice.pdf",
+                "/storage/../private/invoice.pdf",
+                "/storage/.gitignore",
+                "/storage/avatars/index.php",
+                "/storage/avatars/index.php/a.png");
+        for (String path : List.of(
+                "/.env",
+                "/storage/avatars/",
+                "/storage/logs/laravel.log",
+                "/invoice?send=/private/../../logs/laravel.log")) {
             assertThat(site.get(path).body()).as(path).doesNotContain("SECRET");
         }
     }

@@ -1,25 +1,26 @@
 package io.scrimplb.app.it;
 
-import java.util.Base64;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.util.List;
-import java.util.Map;
-import java.util.Random;
-import java.awt.image.BufferedImage;
-import javax.imageio.ImageIO;
-import javax.net.ssl.SSLContext;
-import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
+import static io.scrimplb.testing.Patience.PATIENCE;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
 import io.scrimplb.app.monitoring.console.Browser;
 import io.scrimplb.app.routing.local.RawHttp;
 import io.scrimplb.app.routing.local.RawHttp.Reply;
 import io.scrimplb.testing.Prerequisite;
+import java.awt.image.BufferedImage;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import javax.imageio.ImageIO;
+import javax.net.ssl.SSLContext;
 import org.assertj.core.api.SoftAssertions;
-import static org.assertj.core.api.Assertions.assertThat;
-import static io.scrimplb.testing.Patience.PATIENCE;
 
 /**
  * Serves a PHP application over HTTPS with its recipe from the documentation. Only a listen port is added to the recipe.
@@ -92,11 +93,15 @@ final class RecipeSite {
     private void checkPrerequisites(String... packages) throws Exception {
         Rig.find(PhpFpm.program(), "php-fpm");
         for (String name : packages) {
-            if (rig.installed("dpkg-query", "dpkg", directory, Map.of(), "--show", name).awaitExit() != 0) {
+            if (rig.installed("dpkg-query", "dpkg", directory, Map.of(), "--show", name)
+                            .awaitExit()
+                    != 0) {
                 Prerequisite.missing(name + " is missing: .ci/install full");
             }
         }
-        if (rig.installed("unshare", "util-linux", directory, Map.of(), "--mount", "true").awaitExit() != 0) {
+        if (rig.installed("unshare", "util-linux", directory, Map.of(), "--mount", "true")
+                        .awaitExit()
+                != 0) {
             Prerequisite.missing("creating a mount namespace requires root");
         }
     }
@@ -128,7 +133,16 @@ final class RecipeSite {
 
     /** Starts a shell script in the namespace. */
     Scrimp start(String script) throws IOException {
-        return rig.installed("nsenter", "util-linux", directory, Map.of(), "--mount", "--target=" + namespacePid, "sh", "-ec", script);
+        return rig.installed(
+                "nsenter",
+                "util-linux",
+                directory,
+                Map.of(),
+                "--mount",
+                "--target=" + namespacePid,
+                "sh",
+                "-ec",
+                script);
     }
 
     /** Runs a shell script in the namespace, and checks that it succeeds. */
@@ -158,7 +172,8 @@ final class RecipeSite {
                 .put("tls-chain-location", "/run/chain.pem")
                 .put("tls-key-location", "/run/key.pem")
                 .put("https-redirect-port", "off");
-        Scrimp balancer = rig.scrimp("lb", "-c", cluster.write("lb.json", config).toString())
+        Scrimp balancer = rig.scrimp(
+                        "lb", "-c", cluster.write("lb.json", config).toString())
                 .under(List.of("nsenter", "--mount", "--target=" + namespacePid))
                 .start();
         new Admin(adminPort).awaitStarted(balancer);
@@ -168,7 +183,10 @@ final class RecipeSite {
 
     /** Starts a browser that can reach only this site. */
     Browser startBrowser() {
-        return rig.closing(Browser.start(PATIENCE, "--ignore-certificate-errors", "--no-proxy-server",
+        return rig.closing(Browser.start(
+                PATIENCE,
+                "--ignore-certificate-errors",
+                "--no-proxy-server",
                 "--host-resolver-rules=MAP " + host + ":443 127.0.0.1:" + port + ", MAP * ~NOTFOUND"));
     }
 
@@ -221,13 +239,19 @@ final class RecipeSite {
 
     /** Waits until the page shows a picture whose URL contains {@code part}, and returns that URL. */
     static String awaitPicture(Browser browser, String part) {
-        String script = "return [...document.images].find(image => image.src.includes('%s') && image.naturalWidth)?.src".formatted(part);
+        String script = "return [...document.images].find(image => image.src.includes('%s') && image.naturalWidth)?.src"
+                .formatted(part);
         Waiting.until("the page shows " + part, () -> browser.run(script) != null);
         return (String) browser.run(script);
     }
 
-    /** Checks that every resource has loaded and no script has failed. Browsers ask for an icon that no page names. */
+    /** Checks that every resource has loaded and no script has failed. */
     static void assertNoErrors(Browser browser) {
-        assertThat(browser.errors()).filteredOn(error -> !error.contains(".example.com/favicon.ico ")).isEmpty();
+        assertThat(browser.errors())
+                // Browsers ask for this icon although no page names it.
+                .filteredOn(error -> !error.contains(".example.com/favicon.ico "))
+                // The editor of WordPress shows a picture from the Internet.
+                .filteredOn(error -> !error.startsWith("https://s.w.org/"))
+                .isEmpty();
     }
 }

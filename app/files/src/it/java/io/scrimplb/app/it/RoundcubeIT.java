@@ -1,9 +1,9 @@
 package io.scrimplb.app.it;
 
-import java.nio.file.Files;
-import java.nio.file.Path;
 import io.scrimplb.app.monitoring.console.Browser;
 import io.scrimplb.testing.Part;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -86,8 +86,17 @@ class RoundcubeIT {
         RecipeSite.assertNoErrors(browser);
         site.write("/var/log/roundcube/errors.log", "SECRET");
         site.write("/var/lib/roundcube/temp/attachment", "SECRET");
-        site.assertPrivate("/.htaccess", "/config/config.inc.php", "/logs/errors.log", "/temp/attachment",
-                "/skins/../temp/attachment", "/skins/..%2ftemp/attachment", "/SQL/sqlite.initial.sql", "/installer/",
-                "/program/include/iniset.php", "/plugins/jqueryui/config.inc.php", "/plugins/jqueryui/jqueryui.php");
+        site.assertPrivate(
+                "/.htaccess",
+                "/config/config.inc.php",
+                "/logs/errors.log",
+                "/temp/attachment",
+                "/skins/../temp/attachment",
+                "/skins/..%2ftemp/attachment",
+                "/SQL/sqlite.initial.sql",
+                "/installer/",
+                "/program/include/iniset.php",
+                "/plugins/jqueryui/config.inc.php",
+                "/plugins/jqueryui/jqueryui.php");
     }
 }

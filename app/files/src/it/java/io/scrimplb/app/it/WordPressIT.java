@@ -1,17 +1,18 @@
 package io.scrimplb.app.it;
 
-import java.io.IOException;
-import java.nio.file.Path;
-import java.util.List;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.scrimplb.app.monitoring.console.Browser;
 import io.scrimplb.app.routing.local.RawHttp;
 import io.scrimplb.app.routing.local.RawHttp.Reply;
 import io.scrimplb.testing.Part;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
-import static org.assertj.core.api.Assertions.assertThat;
 
 /** Debian's WordPress with php-fpm and MariaDB. The load balancer is the only web server. */
 @Tag(Part.BROWSERS)
@@ -25,6 +26,7 @@ class WordPressIT {
             define('DB_USER', 'blog');
             define('DB_PASSWORD', 'SECRET');
             define('DB_HOST', 'localhost:/run/db.sock');
+            define('WP_SITEURL', 'https://blog.example.com');
             define('DISABLE_WP_CRON', true);
             define('FS_METHOD', 'direct');
             """;
@@ -56,7 +58,8 @@ class WordPressIT {
 
     @Test
     void isInstalledAndUsedInABrowserWhileUploadsDoNotRunAndNoSourceIsSent() throws Exception {
-        site = new RecipeSite(rig, directory, "WordPress", "wordpress", "wordpress-theme-twentytwentythree", "mariadb-server");
+        site = new RecipeSite(
+                rig, directory, "WordPress", "wordpress", "wordpress-theme-twentytwentythree", "mariadb-server");
         startDatabase();
         site.runDocumentedCommands();
         site.write("/etc/wordpress/config-example.com.php", WP_CONFIG);
@@ -145,7 +148,8 @@ class WordPressIT {
     }
 
     private void attack() throws IOException {
-        for (String name : List.of("uploads/shell.php", "uploads/index.php", "uploads/d/index.php", "plugins/form/uploads/shell.php")) {
+        for (String name : List.of(
+                "uploads/shell.php", "uploads/index.php", "uploads/d/index.php", "plugins/form/uploads/shell.php")) {
             site.write(CONTENT + "/" + name, "<?php touch('" + CONTENT + "/ran'); // SECRET");
         }
         site.write("/srv/wordpress/wp-config.php.bak", WP_CONFIG);
@@ -181,16 +185,17 @@ class WordPressIT {
     }
 
     private void uploadInChunks() throws IOException {
-        site.write("/srv/wordpress/echo.php",
+        site.write(
+                "/srv/wordpress/echo.php",
                 "<?php echo $_SERVER['REMOTE_ADDR'], $_SERVER['PATH_INFO'], ' ', file_get_contents('php://input');");
         String body = "0123456789".repeat(30_000);
         try (RawHttp client = site.connect()) {
             client.begin(
-                    "PUT /echo.php/a%20b", "Host: blog.example.com", "Transfer-Encoding: chunked", "X-Real-IP: 6.6.6.6", "X_Real_IP: 6.6.6.6");
+                    "PUT /echo.php/a%20b",
+                    "Host: blog.example.com", "Transfer-Encoding: chunked", "X-Real-IP: 6.6.6.6", "X_Real_IP: 6.6.6.6");
             client.send(Integer.toHexString(body.length()) + "\r\n" + body + "\r\n0\r\n\r\n");
 
             assertThat(client.reply().body()).isEqualTo("127.0.0.1/a b " + body);
         }
     }
-
 }

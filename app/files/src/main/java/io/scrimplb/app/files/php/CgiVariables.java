@@ -105,6 +105,10 @@ final class CgiVariables {
         } else {
             variables.put("REMOTE_USER", user.name());
             variables.put("AUTH_TYPE", user.scheme());
+            if (user.scheme().equals("Basic")) {
+                // PHP would take this from the Authorization header, which is removed to keep the password private.
+                variables.put("PHP_AUTH_USER", user.name());
+            }
         }
     }
 
