@@ -149,17 +149,21 @@ class FilesIT {
     }
 
     @Test
+    @Tag(Part.SCENARIOS)
     void aLoadBalancerServesItsOwnApplicationsWithoutAPort() throws Exception {
         Path socket = answerAt(directory.resolve("api.sock"));
         Path apps = Files.createDirectory(directory.resolve("apps"));
         String common = "listen-port: " + port + "\ndomains: site.test\nhealth: { path: /a.txt }\n";
         Files.writeString(apps.resolve("web.yaml"), common + "files: " + files.root());
         Files.writeString(apps.resolve("api.yaml"), common + "paths: /api\naddress: unix:" + socket);
-        Site.Balancer balancer = site.balancer(
-                config -> config.put("cluster-secret", ClusterSecret.generate().reveal())
-                        .putObject("backend-config")
-                        .put("application-config-dir", apps.toString())
-                        .put("allowed-dirs", directory.toString()));
+        Site.Balancer balancer = site.balancer(config -> {
+            config.put("cluster-secret", ClusterSecret.generate().reveal());
+            config.putObject("load-balancer-config")
+                    .put("state-dir", directory.resolve("state").toString());
+            config.putObject("backend-config")
+                    .put("application-config-dir", apps.toString())
+                    .put("allowed-dirs", directory.toString());
+        });
         Admin admin = balancer.admin();
 
         Waiting.routed(port, "site.test", "home");
@@ -172,6 +176,19 @@ class FilesIT {
             assertNothingListens(portOf(admin, application));
             assertThat(metrics + doctor).doesNotContain(admin.endpoints(application));
         }
+
+        String file = balancer.file().toString();
+        Path release = files.write("docs/a.txt", "healthy").getParent();
+        Scrimp deploy = rig.scrimp("deploy", "web", "--to", release.toString(), "-c", file)
+                .start();
+        assertThat(deploy.awaitExit()).as(deploy.report()).isZero();
+        assertThat(ask(port, "GET /").body()).isEqualTo("docs");
+
+        Waiting.until("it can be replaced", () -> Files.exists(directory.resolve("state/handover/running")));
+        rig.scrimp("lb", "--replace", "-c", file).start();
+        assertThat(balancer.process().awaitExit()).isZero();
+        assertThat(ask(port, "GET /").body()).isEqualTo("docs");
+        assertThat(ask(port, "GET /api/x").status()).isEqualTo(200);
     }
 
     @ParameterizedTest

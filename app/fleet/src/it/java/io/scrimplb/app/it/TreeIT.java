@@ -563,7 +563,8 @@ class TreeIT {
         expected.put("shop.test GET /y", "/y");
         expected.put("shop.test DELETE /y", "403");
         expected.put("site.test GET /assets/a.css", "style");
-        expected.put("site.test GET /assets/none.css", "403");
+        expected.put("site.test GET /assets/none", "403");
+        expected.put("site.test GET /assets/none.css", "404");
         expected.put("moved.test GET /app/public/a", "/public/a");
         expected.put("moved.test GET /app/private", "403");
         expected.put("chain.test GET /x/list.do", "/run/admin/list.do");
