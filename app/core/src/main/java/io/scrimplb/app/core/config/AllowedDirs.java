@@ -47,6 +47,14 @@ public record AllowedDirs(Optional<List<Path>> only, List<Path> configured) {
     }
 
     /**
+     * Returns the restriction for a directory in which an application stores files. If it is named within {@code
+     * allowed-dirs}, it must stay there, because the application can usually replace it with a symbolic link.
+     */
+    public AllowedDirs forStorage(Path named) {
+        return only.isEmpty() && configured.stream().anyMatch(named::startsWith) ? of(configured) : this;
+    }
+
+    /**
      * Returns whether {@code path} is inside an allowed directory once symbolic links are resolved. The path need not
      * exist yet.
      */

@@ -111,8 +111,13 @@ final class ChangeWatcher {
             }
             Path current = realRoot;
             for (Path name : realRoot.relativize(file)) {
-                if (Files.isSymbolicLink(current.resolve(".htaccess"))) {
+                Path rules = current.resolve(HtaccessParser.FILE_NAME);
+                if (Files.isSymbolicLink(rules)) {
                     throw new IOException("the access rules are in a file that is not watched");
+                }
+                if (Files.exists(rules)) {
+                    // The directory does not report a write through a bind mount or another hard link.
+                    watched.add(rules, CONTENT_EVENTS);
                 }
                 current = current.resolve(name);
                 watched.add(current, CONTENT_EVENTS);

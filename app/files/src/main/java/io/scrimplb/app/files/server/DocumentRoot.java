@@ -1,5 +1,6 @@
 package io.scrimplb.app.files.server;
 
+import io.scrimplb.app.core.config.AllowedDirs;
 import io.scrimplb.app.core.config.ContainedFile;
 import io.scrimplb.app.core.config.LocalTarget;
 import io.scrimplb.app.core.config.PathText;
@@ -116,17 +117,17 @@ final class DocumentRoot {
      * @throws IOException if the directory is missing or is outside the allowed directories
      */
     DocumentRoot(LocalTarget.Directory settings, Consumer<Problem> refusals) throws IOException {
-        this(settings, settings.dir(), refusals);
+        this(settings, settings.dir(), settings.allowed(), refusals);
     }
 
-    private DocumentRoot(LocalTarget.Directory settings, Path directory, Consumer<Problem> refusals)
+    private DocumentRoot(LocalTarget.Directory settings, Path directory, AllowedDirs allowed, Consumer<Problem> refusals)
             throws IOException {
         this.settings = settings;
         this.refusals = refusals;
         Path real = directory.toRealPath();
         BasicFileAttributes attributes = attributes(real);
         this.root = attributes.isRegularFile() ? directoryOf(real) : real;
-        this.base = settings.allowed().base(root);
+        this.base = allowed.base(root);
         // A script is passed to php-fpm by its real name. Other files keep the configured name, which gives their type.
         this.singleFile = attributes.isRegularFile()
                 ? Optional.of(
@@ -136,7 +137,7 @@ final class DocumentRoot {
 
     /** Returns a root with the same settings for another directory. */
     DocumentRoot withDirectory(Path directory) throws IOException {
-        return new DocumentRoot(settings, directory, refusals);
+        return new DocumentRoot(settings, directory, settings.allowed().forStorage(directory), refusals);
     }
 
     /** Returns the application's only file, if it has no directory. In that case, {@link #find} finds nothing. */
@@ -183,7 +184,7 @@ final class DocumentRoot {
             if (isHidden(tree, real) && !isHidden(path)) {
                 return Optional.empty();
             }
-            Path trusted = tree.equals(root) ? base : settings.allowed().base(tree);
+            Path trusted = tree.equals(root) ? base : settings.allowed().forStorage(tree).base(tree);
             BasicFileAttributes attributes = attributes(real);
             boolean usable = attributes.isDirectory() || (attributes.isRegularFile() && !path.endsWith("/"));
             return usable ? Optional.of(new Entry(path, real, attributes, trusted)) : Optional.empty();
@@ -202,7 +203,7 @@ final class DocumentRoot {
         for (Path target : settings.rules().linkTargets()) {
             try {
                 Path tree = target.toRealPath();
-                if (real.startsWith(tree) && settings.allowed().contains(tree)) {
+                if (real.startsWith(tree) && settings.allowed().forStorage(target).contains(tree)) {
                     return Optional.of(Files.isDirectory(tree) ? tree : directoryOf(tree));
                 }
             } catch (IOException ignored) {

@@ -15,7 +15,6 @@ import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
-import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.regex.PatternSyntaxException;
@@ -40,7 +39,9 @@ final class HtaccessParser {
     private static final String BYTE_ORDER_MARK = RequestPath.bytesOf("\uFEFF");
     private static final Pattern WORD = Pattern.compile("\"([^\"]*+)\"|'([^']*+)'|(\\S++)");
     private static final Pattern REFUSING_FLAG = Pattern.compile("[\\[,](f|forbidden|r=40[134])[,\\]]");
-    private static final Set<String> EVERY_PATH = Set.of("^", ".", ".*", "^.*", "^.*$", "(.*)", "^(.*)$");
+
+    /** Recognizes the usual ways to write a regular expression that matches every path. */
+    private static final Pattern EVERY_PATH = Pattern.compile("\\^?(/\\?)?(\\.|\\(?\\.[*+]\\)?\\$?)?");
 
     /** @param ignoredLines the numbers of the first lines that restrict access in a way that is not enforced */
     record Result(Htaccess access, List<Integer> ignoredLines) {}
@@ -58,6 +59,11 @@ final class HtaccessParser {
         Audience denied = Audience.NOBODY;
         boolean deniesByDefault;
         boolean satisfyAny;
+
+        void denyAll() {
+            deniesByDefault = true;
+            denied = Audience.EVERYBODY;
+        }
 
         /** Evaluates {@code Order}, {@code Allow} and {@code Deny}. */
         Audience audience() {
@@ -187,6 +193,12 @@ final class HtaccessParser {
                     readSection(names);
                 }
             }
+            case "<limit" -> {
+                // The rules for GET decide whether files are published, so they are applied to all methods.
+                boolean coversGet = words.contains("GET");
+                ignoreIf(coversGet);
+                return readBlock(section, conditional || !coversGet);
+            }
             default -> readBlock(section, true);
         }
         return List.of();
@@ -205,7 +217,9 @@ final class HtaccessParser {
                 }
             }
             case "allow" -> {
+                if (!conditional) {
                 section.allowed = wider(section.allowed, named);
+                }
                 ignoreIf(!words.contains("all"));
             }
             case "deny" -> {
@@ -219,16 +233,21 @@ final class HtaccessParser {
             case "rewriterule" -> {
                 boolean refuses =
                         words.size() > 3 && REFUSING_FLAG.matcher(words.get(3)).find();
-                if (refuses && !conditional && !sawRewrite && EVERY_PATH.contains(words.get(1))) {
-                    section.deniesByDefault = true;
-                    section.denied = Audience.EVERYBODY;
+                if (refuses && !conditional && !sawRewrite && EVERY_PATH.matcher(words.get(1)).matches()) {
+section.denyAll();
                 } else {
                     ignoreIf(refuses);
                 }
                 sawRewrite = true;
             }
-            // Rules for hidden names such as .git are not worth reporting, because those names are never served.
-            case "redirect", "redirectmatch" -> ignoreIf(arguments.matches("40[134] (?!/\\\\\\.).*"));
+            case "redirect", "redirectmatch" -> {
+                if (!conditional && arguments.matches("40[134] (\\^?/)?" + EVERY_PATH.pattern())) {
+                    section.denyAll();
+                } else {
+                    // Rules for hidden names such as .git are not reported, because those names are never served.
+                    ignoreIf(arguments.matches("40[134] (?!/\\\\\\.).*"));
+                }
+            }
             case "php_flag", "php_value" -> ignoreIf(arguments.matches("engine (off|0)"));
             case "removehandler" -> ignoreIf(arguments.contains("php"));
             case "sethandler" -> ignoreIf(arguments.matches("none|default-handler"));

@@ -160,6 +160,8 @@ final class FileCacheTest {
                 () -> Files.setAttribute(file, "unix:mode", 0600),
                 () -> site.write("releases/1/public/.htaccess", "# created"),
                 () -> site.write("releases/1/public/.htaccess", "# edited"),
+                () -> Files.createLink(file.resolveSibling(".htaccess"), Files.createFile(directory.resolve("rules"))),
+                () -> Files.writeString(directory.resolve("rules"), "# edited"),
                 () -> Files.move(root.resolve("next"), root.resolve("live"), StandardCopyOption.ATOMIC_MOVE),
                 () -> Files.move(root.resolve("releases"), root.resolve("away")))) {
             assertThat(keeps(cache, served, "/d/f", CLIENT)).isTrue();

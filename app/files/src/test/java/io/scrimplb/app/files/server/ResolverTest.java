@@ -1,7 +1,9 @@
 package io.scrimplb.app.files.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.scrimplb.app.core.config.AllowedDirs;
 import io.scrimplb.app.core.config.ApplicationDirectory;
 import io.scrimplb.app.core.config.LocalTarget;
 import io.scrimplb.app.files.catalogue.FilesProblem;
@@ -56,6 +58,16 @@ final class ResolverTest {
             true  | false | RewriteEngine On;RewriteRule .* - [F,L]
             true  | true  | <RequireAll>;Require ip 10.0.0.1;Require all denied;</RequireAll>
             true  | false | Require all denied;<If "false">;Require all granted;</If>
+            true  | false | Deny from all;<If "false">;Allow from all;</If>
+            true  | false | Deny from all;<Limit OPTIONS>;Allow from all;</Limit>
+            true  | true  | <Limit GET POST>;Deny from all;</Limit>
+            true  | true  | <Limit GET>;Require all denied;</Limit>
+            true  | false | RedirectMatch 403 ^/.*$
+            true  | false | Redirect 404 /
+            true  | false | RewriteRule ^(.+) - [F]
+            false | true  | RewriteRule ^$ - [F]
+            false | true  | RedirectMatch 403 ^/$
+            false | true  | Order allow,deny;<Limit GET>;Allow from all;</Limit>;<Limit PUT>;Deny from all;</Limit>
             false | false | ;# Deny from all;Options -Indexes
             false | false | Order deny,allow;Deny from all;Allow from all
             false | false | <IfModule !mod_rewrite.c>;Require all denied;</IfModule>
@@ -194,6 +206,22 @@ final class ResolverTest {
         configure("follow-links: ['@/storage', '@/later']");
         link("../later", "../outside");
         expect("/storage/a.png file /storage/a.png", "/other/a 404", "/outside/a 404");
+    }
+
+    @Test
+    void aScriptCannotLeaveAllowedDirsByReplacingItsStorageWithALink() throws IOException {
+        touch("../../outside/a");
+        link("storage", "../storage");
+        configure(PHP + ", follow-links: '@/storage', internal: '/dl=@/uploads'");
+        // The main configuration file may name any path.
+        settings = new LocalTarget.Directory(settings.dir(), settings.index(), settings.fallback(), false, settings.php(),
+                AllowedDirs.unrestricted(List.of(file(".."))), settings.rules());
+        link("../storage", "../outside");
+        expect("/storage/a run /index.php");
+
+        link("../uploads", "../outside");
+        Resolver resolver = new Resolver(settings, new DocumentRoot(settings));
+        assertThatThrownBy(() -> resolver.internal("/dl/a")).hasMessageContaining("outside allowed-dirs");
     }
 
     @Test
