@@ -78,10 +78,6 @@ final class CompiledUpstreams {
         this.byMember = before == null ? Map.of() : before.byMemberAfter(changed, byName);
     }
 
-    static CompiledUpstreams none(int loops, TlsContextFactory tlsContexts, EndpointTokens tokens) {
-        return none(loops, tlsContexts, tokens, address -> Optional.empty());
-    }
-
     static CompiledUpstreams none(
             int loops, TlsContextFactory tlsContexts, EndpointTokens tokens, LocalEndpoint.Finder local) {
         UpstreamCompiler compiler = new UpstreamCompiler(loops, tlsContexts, tokens, new ClientRates(), local);

@@ -121,12 +121,14 @@ final class UpstreamCompiler {
         int levelsBelow = 0;
         for (EndpointSpec spec : specs) {
             EndpointKey key = new EndpointKey(name, spec.address(), spec.member());
+            // An application that merely names the address of a directory or socket must not reach it.
+            LocalEndpoint own = spec.content().isPresent() ? local.find(spec.address()).orElse(null) : null;
             Endpoint old = known.get(key);
+            if (old != null && !Objects.equals(old.state().local(), own)) {
+                old = null;
+            }
             EndpointState state = old == null ? null : old.state();
             if (state == null) {
-                // An application that merely names the address of a directory must not reach that directory.
-                LocalEndpoint own =
-                        spec.content().isPresent() ? local.find(spec.address()).orElse(null) : null;
                 state = new EndpointState(
                         counters.computeIfAbsent(
                                 Endpoint.label(spec.address()), label -> new EndpointCounters(name, label, loops)),
@@ -138,7 +140,7 @@ final class UpstreamCompiler {
                 state.slowStart(slowStart);
             }
             spec.check()
-                    .flatMap(own -> SpecValidator.healthCheck(name, own, problems))
+                    .flatMap(check -> SpecValidator.healthCheck(name, check, problems))
                     .or(() -> common)
                     .ifPresent(check -> checks.put(key, check));
             boolean sameCheck = before != null && Objects.equals(before.checks().get(key), checks.get(key));

@@ -77,7 +77,7 @@ public final class HealthRequest {
             report(CheckResult.UNKNOWN);
             return;
         }
-        if (loops.dialer().find(endpoint.address()).orElse(null) instanceof Responder responder) {
+        if (endpoint.state().local() instanceof Responder responder) {
             ask(responder, loops.api());
             return;
         }
@@ -103,7 +103,7 @@ public final class HealthRequest {
             handler = Dialer.afterHeader(this::proxyHeader, handler);
         }
         ChannelFuture connecting =
-                loops.dialer().connect(loop, new Dial(endpoint.address(), timeout, null), handler, this::connectFailed);
+                loops.dialer().connect(loop, new Dial(endpoint.address(), timeout, null, endpoint.state().local()), handler, this::connectFailed);
         channel = connecting == null ? null : connecting.channel();
     }
 

@@ -112,7 +112,7 @@ public final class TlsEndpointConnections implements Exchange.Connector {
         loops.dialer()
                 .connect(
                         loop,
-                        new Dial(created.endpoint.address(), created.timeout, header),
+                        new Dial(created.endpoint.address(), created.timeout, header, created.endpoint.state().local()),
                         handlers,
                         created::connectFailed);
     }

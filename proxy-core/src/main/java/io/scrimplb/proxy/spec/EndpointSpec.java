@@ -69,7 +69,12 @@ public record EndpointSpec(
 
     /** Creates a statically configured endpoint with a weight of 100. */
     public EndpointSpec(InetSocketAddress address) {
-        this(STATIC_MEMBER, address, 100, false);
+        this(address, Optional.empty());
+    }
+
+    /** Creates a statically configured endpoint that may be a directory or a Unix socket. */
+    public EndpointSpec(InetSocketAddress address, Optional<LocalContent> content) {
+        this(STATIC_MEMBER, address, 100, false, false, AdminState.ENABLED, "", Optional.empty(), Optional.empty(), "", content);
     }
 
     /** Creates an enabled endpoint whose member is not leaving. */

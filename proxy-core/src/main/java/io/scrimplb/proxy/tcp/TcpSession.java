@@ -278,7 +278,7 @@ public final class TcpSession extends SweepableHandler implements ByteRelay.Even
                 ? null
                 : ProxyHeader.encode(proxyProtocol, ClientAddresses.of(client));
         connecting = loops.dialer()
-                .connect(loop, new Dial(endpoint.address(), connectTimeout, header), begin, cause -> {
+                .connect(loop, new Dial(endpoint.address(), connectTimeout, header, endpoint.state().local()), begin, cause -> {
                     if (race.end(endpoint.state()) != null) {
                         attempt.connectFailed(endpoint, cause);
                         goOn(client, to);

@@ -158,7 +158,7 @@ public final class Dialer implements LocalEndpoint.Finder {
     public @Nullable ChannelFuture connect(Loop loop, Dial dial, ChannelHandler handler, Consumer<Throwable> failed) {
         byte[] header = dial.header();
         ChannelHandler first = header == null ? handler : afterHeader(channel -> header, handler);
-        if (find(dial.endpoint()).orElse(null) instanceof UnixEndpoint socket) {
+        if (dial.local() instanceof UnixEndpoint socket) {
             connectUnix(loop, socket, dial.timeout(), first, failed);
             return null;
         }

@@ -140,7 +140,7 @@ public final class Prober {
                 }
             }
         };
-        dialer.connect(loop, new Dial(endpoint, timeout, null), closing, failure -> {
+        dialer.connect(loop, new Dial(endpoint, timeout, null, local), closing, failure -> {
             if (callers.remove(answer)) {
                 if (callers.isEmpty()) {
                     pending.remove(endpoint);

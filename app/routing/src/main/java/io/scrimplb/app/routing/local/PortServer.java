@@ -106,11 +106,11 @@ final class PortServer {
             connection.pipeline().addLast(http.handlerFor(responder)).fireChannelActive();
             connection.config().setAutoRead(true);
         } else {
-            relay(connection, address);
+            relay(connection, address, endpoint);
         }
     }
 
-    private void relay(Channel connection, InetSocketAddress address) {
+    private void relay(Channel connection, InetSocketAddress address, LocalEndpoint endpoint) {
         loop.memory().watch(connection);
         ChannelHandler connected = new FailedWrites() {
             @Override
@@ -122,7 +122,7 @@ final class PortServer {
         var unused = loops.dialer()
                 .connect(
                         loop,
-                        new Dial(address, CONNECT_TIMEOUT, null),
+                        new Dial(address, CONNECT_TIMEOUT, null, endpoint),
                         connected,
                         cause -> LingeringClose.reset(connection));
     }

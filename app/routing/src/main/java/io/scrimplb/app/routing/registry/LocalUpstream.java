@@ -58,7 +58,7 @@ public final class LocalUpstream {
             return Optional.of(new UpstreamSpec(
                             application.identity(),
                             BalancePolicy.ROUND_ROBIN,
-                            List.of(new EndpointSpec(EndpointSpec.STATIC_MEMBER, address, 1, false)),
+                            List.of(new EndpointSpec(address, OfferValidator.content(application.options()))),
                             ConnectionTerms.of(application.options()).toSpec(application.protocol(), domain))
                     .with(ApplicationPlanner.health(settings.health(), application.protocol())
                             .with(site))

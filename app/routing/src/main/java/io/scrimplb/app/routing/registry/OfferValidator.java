@@ -242,7 +242,7 @@ final class OfferValidator {
                 Offer.hash(protective.stream().sorted().toList()));
     }
 
-    private static Optional<LocalContent> content(ApplicationOptions options) {
+    static Optional<LocalContent> content(ApplicationOptions options) {
         return Optional.ofNullable(options.content())
                 .map(content -> new LocalContent(
                         content.id(),

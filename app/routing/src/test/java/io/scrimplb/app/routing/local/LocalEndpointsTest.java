@@ -62,6 +62,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** A real proxy in front of directories and Unix sockets. The directories echo their requests. */
 final class LocalEndpointsTest {
     private static final InetSocketAddress ANY_PORT = new InetSocketAddress("127.0.0.1", 0);
+    private static final Optional<LocalContent> CONTENT = Optional.of(new LocalContent("id", List.of(), Optional.empty(), false));
     private static final String OK = "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok";
 
     @TempDir
@@ -111,18 +112,9 @@ final class LocalEndpointsTest {
 
     private EndpointSpec serve(LocalTarget target) {
         return new EndpointSpec(
-                EndpointSpec.STATIC_MEMBER,
                 new InetSocketAddress(
                         "127.0.0.1", local.serve(Map.of("a", target)).get("a")),
-                100,
-                false,
-                false,
-                AdminState.ENABLED,
-                "",
-                Optional.empty(),
-                Optional.empty(),
-                "",
-                Optional.of(new LocalContent("id", List.of(), Optional.empty(), false)));
+                CONTENT);
     }
 
     private int proxyTo(EndpointSpec... endpoints) {
@@ -133,6 +125,10 @@ final class LocalEndpointsTest {
         proxy = closing(
                 ProxyEngine.create(ProxyOptions.defaults().withEventLoops(1).withTransport(transport)));
         proxy.addLocalEndpoints(local);
+        return apply(protocol, endpoints);
+    }
+
+    private int apply(EndpointProtocol protocol, EndpointSpec... endpoints) {
         boolean raw = protocol == EndpointProtocol.RAW;
         assertThat(proxy.apply(ProxySpec.of(
                         List.of(raw ? new TcpListenerSpec("in", ANY_PORT, "a") : new HttpListenerSpec("in", ANY_PORT)),
@@ -165,6 +161,26 @@ final class LocalEndpointsTest {
         assertThatThrownBy(() -> ask(endpoint.address().getPort(), "GET /")).isInstanceOf(ConnectException.class);
         assertThat(ask(proxyTo(new EndpointSpec(endpoint.address())), "GET /").status())
                 .isEqualTo(502);
+    }
+
+    @Test
+    void aSocketIsNotReachedByNamingItsAddress() throws IOException {
+        listen();
+        EndpointSpec impostor = new EndpointSpec(serve(socket()).address());
+        assertThat(ask(proxyTo(impostor), "GET /").status()).isEqualTo(502);
+    }
+
+    @Test
+    void anAddressThatReplacesADirectoryInheritsNeitherItsRequestsNorItsChecks() throws IOException {
+        EndpointSpec endpoint = serve(files("/one"));
+        int port = proxyTo(endpoint);
+        apply(EndpointProtocol.HTTP, new EndpointSpec(endpoint.address()));
+        assertThat(ask(port, "GET /").status()).isEqualTo(502);
+
+        health = health.with(Optional.of(new HealthCheckSpec("/up", Duration.ofMillis(100), PATIENCE, 1, 1)));
+        proxyTo(new EndpointSpec(endpoint.address()));
+        await().until(() -> !proxy.unhealthy().isEmpty());
+        assertThat(received).isNull();
     }
 
     @Test
@@ -236,9 +252,9 @@ final class LocalEndpointsTest {
                 lookups::add,
                 closing(Worker.named("timer")),
                 () -> {});
-        int port =
-                proxyTo(Transport.AUTO, EndpointProtocol.RAW, new EndpointSpec(new InetSocketAddress("127.0.0.1", 1)));
+        int port = proxyTo(Transport.AUTO, EndpointProtocol.RAW);
         proxy.addLocalEndpoints(address -> Optional.of(slow));
+        apply(EndpointProtocol.RAW, new EndpointSpec(new InetSocketAddress("127.0.0.1", 1), CONTENT));
         RawHttp open = closing(new RawHttp(port));
         await().until(lookups::poll, Objects::nonNull).run();
         SocketChannel accepted = closing(application.accept());
