@@ -24,8 +24,8 @@ import java.util.function.Consumer;
 public final class LocalHealthChecks implements AutoCloseable {
     private final EventLoops loops = EventLoops.single(SocketApi.NIO);
     private final HealthChecks checks = new HealthChecks(loops, true);
-    private final CompiledUpstreams none =
-            CompiledUpstreams.none(1, new TlsContextFactory(List.of(TlsLibrary.JDK)), EndpointTokens.OPEN, loops.dialer());
+    private final CompiledUpstreams none = CompiledUpstreams.none(
+            1, new TlsContextFactory(List.of(TlsLibrary.JDK)), EndpointTokens.OPEN, loops.dialer());
     private CompiledUpstreams upstreams = none;
 
     /** @param changes called on the event loop when an endpoint becomes healthy or unhealthy; must not block */

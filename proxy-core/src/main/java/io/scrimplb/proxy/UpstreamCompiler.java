@@ -122,7 +122,8 @@ final class UpstreamCompiler {
         for (EndpointSpec spec : specs) {
             EndpointKey key = new EndpointKey(name, spec.address(), spec.member());
             // An application that merely names the address of a directory or socket must not reach it.
-            LocalEndpoint own = spec.content().isPresent() ? local.find(spec.address()).orElse(null) : null;
+            LocalEndpoint own =
+                    spec.content().isPresent() ? local.find(spec.address()).orElse(null) : null;
             Endpoint old = known.get(key);
             if (old != null && !Objects.equals(old.state().local(), own)) {
                 old = null;

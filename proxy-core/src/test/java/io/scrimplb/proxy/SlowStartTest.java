@@ -18,15 +18,14 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /** Which endpoints count as new. */
 final class SlowStartTest {
     private static final Duration LENGTH = Duration.ofMillis(50);
 
-    private final CompiledUpstreams empty =
-            CompiledUpstreams.none(1, new TlsContextFactory(List.of(TlsLibrary.JDK)), EndpointTokens.OPEN, address -> Optional.empty());
+    private final CompiledUpstreams empty = CompiledUpstreams.none(
+            1, new TlsContextFactory(List.of(TlsLibrary.JDK)), EndpointTokens.OPEN, address -> Optional.empty());
 
     private static List<UpstreamSpec> application(int... ports) {
         return application(LENGTH, ports);

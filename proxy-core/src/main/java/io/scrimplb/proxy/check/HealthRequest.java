@@ -102,8 +102,16 @@ public final class HealthRequest {
         if (connection.proxyProtocol() != ProxyProtocol.NONE) {
             handler = Dialer.afterHeader(this::proxyHeader, handler);
         }
-        ChannelFuture connecting =
-                loops.dialer().connect(loop, new Dial(endpoint.address(), timeout, null, endpoint.state().local()), handler, this::connectFailed);
+        ChannelFuture connecting = loops.dialer()
+                .connect(
+                        loop,
+                        new Dial(
+                                endpoint.address(),
+                                timeout,
+                                null,
+                                endpoint.state().local()),
+                        handler,
+                        this::connectFailed);
         channel = connecting == null ? null : connecting.channel();
     }
 

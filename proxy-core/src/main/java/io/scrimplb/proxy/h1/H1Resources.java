@@ -122,7 +122,11 @@ public final class H1Resources implements Exchange.Connector {
     @Override
     public PendingConnection connect(Upstream upstream, Endpoint endpoint, Exchange exchange, Duration timeout) {
         H1EndpointConnection created = new H1EndpointConnection(this, endpoint.state(), exchange, false);
-        Dial dial = new Dial(endpoint.address(), timeout, exchange.search().connectionHeader(), endpoint.state().local());
+        Dial dial = new Dial(
+                endpoint.address(),
+                timeout,
+                exchange.search().connectionHeader(),
+                endpoint.state().local());
         loops.dialer().connect(loop, dial, created, created::connectFailed);
         return created;
     }

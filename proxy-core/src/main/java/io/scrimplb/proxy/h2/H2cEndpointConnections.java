@@ -60,6 +60,14 @@ public final class H2cEndpointConnections implements Exchange.Connector {
         }
         created.await(waiting);
         loops.dialer()
-                .connect(h2.loop(), new Dial(endpoint.address(), timeout, header, endpoint.state().local()), created, created::connectFailed);
+                .connect(
+                        h2.loop(),
+                        new Dial(
+                                endpoint.address(),
+                                timeout,
+                                header,
+                                endpoint.state().local()),
+                        created,
+                        created::connectFailed);
     }
 }

@@ -112,7 +112,11 @@ public final class TlsEndpointConnections implements Exchange.Connector {
         loops.dialer()
                 .connect(
                         loop,
-                        new Dial(created.endpoint.address(), created.timeout, header, created.endpoint.state().local()),
+                        new Dial(
+                                created.endpoint.address(),
+                                created.timeout,
+                                header,
+                                created.endpoint.state().local()),
                         handlers,
                         created::connectFailed);
     }

@@ -74,7 +74,18 @@ public record EndpointSpec(
 
     /** Creates a statically configured endpoint that may be a directory or a Unix socket. */
     public EndpointSpec(InetSocketAddress address, Optional<LocalContent> content) {
-        this(STATIC_MEMBER, address, 100, false, false, AdminState.ENABLED, "", Optional.empty(), Optional.empty(), "", content);
+        this(
+                STATIC_MEMBER,
+                address,
+                100,
+                false,
+                false,
+                AdminState.ENABLED,
+                "",
+                Optional.empty(),
+                Optional.empty(),
+                "",
+                content);
     }
 
     /** Creates an enabled endpoint whose member is not leaving. */

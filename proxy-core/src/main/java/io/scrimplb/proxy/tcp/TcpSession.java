@@ -278,12 +278,20 @@ public final class TcpSession extends SweepableHandler implements ByteRelay.Even
                 ? null
                 : ProxyHeader.encode(proxyProtocol, ClientAddresses.of(client));
         connecting = loops.dialer()
-                .connect(loop, new Dial(endpoint.address(), connectTimeout, header, endpoint.state().local()), begin, cause -> {
-                    if (race.end(endpoint.state()) != null) {
-                        attempt.connectFailed(endpoint, cause);
-                        goOn(client, to);
-                    }
-                });
+                .connect(
+                        loop,
+                        new Dial(
+                                endpoint.address(),
+                                connectTimeout,
+                                header,
+                                endpoint.state().local()),
+                        begin,
+                        cause -> {
+                            if (race.end(endpoint.state()) != null) {
+                                attempt.connectFailed(endpoint, cause);
+                                goOn(client, to);
+                            }
+                        });
     }
 
     private void goOn(Channel client, Upstream to) {

@@ -13,7 +13,11 @@ import org.jspecify.annotations.Nullable;
  * @param local the local endpoint that the address identifies, or null. The address alone does not lead there, because any application can name it
  */
 @SuppressWarnings("ArrayRecordComponent") // Never compared.
-public record Dial(InetSocketAddress endpoint, Duration timeout, byte @Nullable [] header, @Nullable LocalEndpoint local) {
+public record Dial(
+        InetSocketAddress endpoint,
+        Duration timeout,
+        byte @Nullable [] header,
+        @Nullable LocalEndpoint local) {
     public Dial(InetSocketAddress endpoint, Duration timeout, byte @Nullable [] header) {
         this(endpoint, timeout, header, null);
     }

@@ -223,7 +223,11 @@ final class AgentConnection extends TunnelConnection {
         loops.dialer()
                 .connect(
                         loop,
-                        new Dial(addresses.get(0), CONNECT, null, loops.dialer().find(addresses.get(0)).orElse(null)),
+                        new Dial(
+                                addresses.get(0),
+                                CONNECT,
+                                null,
+                                loops.dialer().find(addresses.get(0)).orElse(null)),
                         new Application(streamId, addresses.get(0)),
                         cause -> {
                             // Try the next address. If any address refuses the connection, that becomes the error to

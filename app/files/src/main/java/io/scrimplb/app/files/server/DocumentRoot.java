@@ -120,7 +120,8 @@ final class DocumentRoot {
         this(settings, settings.dir(), settings.allowed(), refusals);
     }
 
-    private DocumentRoot(LocalTarget.Directory settings, Path directory, AllowedDirs allowed, Consumer<Problem> refusals)
+    private DocumentRoot(
+            LocalTarget.Directory settings, Path directory, AllowedDirs allowed, Consumer<Problem> refusals)
             throws IOException {
         this.settings = settings;
         this.refusals = refusals;
@@ -184,7 +185,9 @@ final class DocumentRoot {
             if (isHidden(tree, real) && !isHidden(path)) {
                 return Optional.empty();
             }
-            Path trusted = tree.equals(root) ? base : settings.allowed().forStorage(tree).base(tree);
+            Path trusted = tree.equals(root)
+                    ? base
+                    : settings.allowed().forStorage(tree).base(tree);
             BasicFileAttributes attributes = attributes(real);
             boolean usable = attributes.isDirectory() || (attributes.isRegularFile() && !path.endsWith("/"));
             return usable ? Optional.of(new Entry(path, real, attributes, trusted)) : Optional.empty();
@@ -203,7 +206,8 @@ final class DocumentRoot {
         for (Path target : settings.rules().linkTargets()) {
             try {
                 Path tree = target.toRealPath();
-                if (real.startsWith(tree) && settings.allowed().forStorage(target).contains(tree)) {
+                if (real.startsWith(tree)
+                        && settings.allowed().forStorage(target).contains(tree)) {
                     return Optional.of(Files.isDirectory(tree) ? tree : directoryOf(tree));
                 }
             } catch (IOException ignored) {

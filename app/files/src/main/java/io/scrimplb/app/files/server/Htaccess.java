@@ -2,7 +2,6 @@ package io.scrimplb.app.files.server;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,8 +18,8 @@ record Htaccess(List<Rule> rules, boolean broken) {
     /** Maximum number of rules for a directory, including inherited rules. */
     static final int MAX_RULES = 200;
 
-    /** Maximum number of characters that the patterns may examine for one name, which limits backtracking. */
-    private static final int MAX_MATCH_STEPS = 1_000_000;
+    /** Maximum total {@linkplain NamePattern#size size} of the patterns in those rules. */
+    private static final int MAX_PATTERN_SIZE = 32 * 1024;
 
     /** Apache's independent access checks. A request must pass all of them. */
     enum Check {
@@ -29,7 +28,7 @@ record Htaccess(List<Rule> rules, boolean broken) {
     }
 
     /** @param names the file names that the rule applies to, or null for the whole directory */
-    record Rule(@Nullable Pattern names, Check check, boolean denies) {}
+    record Rule(@Nullable NamePattern names, Check check, boolean denies) {}
 
     /** Returns the rules that are in effect in a subdirectory whose own file contains {@code inner}. */
     Htaccess with(Htaccess inner) {
@@ -39,63 +38,47 @@ record Htaccess(List<Rule> rules, boolean broken) {
             all.removeIf(rule -> rule.names() != null && !rule.denies());
         }
         all.addAll(inner.rules);
-        return broken || inner.broken || all.size() > MAX_RULES ? BROKEN : new Htaccess(all, false);
+        return broken || inner.broken || exceedLimits(all) ? BROKEN : new Htaccess(all, false);
+    }
+
+    static boolean exceedLimits(List<Rule> rules) {
+        return rules.size() > MAX_RULES || patternSize(rules) > MAX_PATTERN_SIZE;
+    }
+
+    /** Returns an upper estimate of the heap that the rules use. */
+    int heapBytes() {
+        return 256 * (rules.size() + 1) + 40 * patternSize(rules);
+    }
+
+    private static int patternSize(List<Rule> rules) {
+        int size = 0;
+        for (Rule rule : rules) {
+            NamePattern names = rule.names();
+            size += names == null ? 0 : names.size();
+        }
+        return size;
     }
 
     /** Returns whether access to a file is denied. The empty name stands for the directory itself. */
     boolean denies(String name) {
         try {
-            CharSequence limited = new LimitedName(name);
+            NamePattern.Name limited = new NamePattern.Name(name);
             return broken || denies(Check.REQUIRE, limited) || denies(Check.ALLOW_DENY, limited);
         } catch (IllegalStateException | StackOverflowError tooComplex) {
             return true;
         }
     }
 
-    private boolean denies(Check check, CharSequence name) {
+    private boolean denies(Check check, NamePattern.Name name) {
         boolean denied = false;
         boolean matchedByName = false;
         for (Rule rule : rules) {
-            Pattern names = rule.names();
-            if (rule.check() == check
-                    && (names == null ? !matchedByName : names.matcher(name).find())) {
+            NamePattern names = rule.names();
+            if (rule.check() == check && (names == null ? !matchedByName : names.matches(name))) {
                 denied = rule.denies();
                 matchedByName = names != null;
             }
         }
         return denied;
-    }
-
-    /** A file name that aborts matching after {@link #MAX_MATCH_STEPS}. */
-    private static final class LimitedName implements CharSequence {
-        private final String name;
-        private int steps;
-
-        LimitedName(String name) {
-            this.name = name;
-        }
-
-        @Override
-        public char charAt(int index) {
-            if (++steps > MAX_MATCH_STEPS) {
-                throw new IllegalStateException("the pattern is too complex");
-            }
-            return name.charAt(index);
-        }
-
-        @Override
-        public int length() {
-            return name.length();
-        }
-
-        @Override
-        public CharSequence subSequence(int start, int end) {
-            return name.substring(start, end);
-        }
-
-        @Override
-        public String toString() {
-            return name;
-        }
     }
 }

@@ -15,9 +15,10 @@ import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.regex.PatternSyntaxException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,8 +32,12 @@ final class HtaccessParser {
     /** Maximum size of a file. Security plugins write block lists of a few thousand lines. */
     static final int MAX_BYTES = 512 * 1024;
 
+    /** Heap limit for parsed files. When it is reached, all are dropped, so that no site can keep others out. */
+    static final int MAX_CACHED_BYTES = 2 * 1024 * 1024;
+
+    private static final Cache PARSED = new Cache();
+
     static final int MAX_NESTING = 16;
-    private static final int MAX_PATTERN_CHARS = 1024;
     private static final int MAX_WORDS = 64;
     private static final int MAX_IGNORED_LINES = 10;
 
@@ -45,6 +50,23 @@ final class HtaccessParser {
 
     /** @param ignoredLines the numbers of the first lines that restrict access in a way that is not enforced */
     record Result(Htaccess access, List<Integer> ignoredLines) {}
+
+    /** Recently parsed files. The key is the file's text, so an entry is never outdated. Thread-safe. */
+    private static final class Cache {
+        final Map<String, Result> results = new ConcurrentHashMap<>();
+        private int bytes;
+
+        synchronized void add(String text, Result result) {
+            int size = text.length() + result.access().heapBytes();
+            if (bytes + size > MAX_CACHED_BYTES) {
+                results.clear();
+                bytes = 0;
+            }
+            if (results.put(text, result) == null) {
+                bytes += size;
+            }
+        }
+    }
 
     /** Who passes a check, from the most to the least restrictive. */
     private enum Audience {
@@ -105,9 +127,17 @@ final class HtaccessParser {
         }
         String text;
         try (InputStream in = Files.newInputStream(file)) {
-            text = new String(in.readNBytes((int) attributes.size()), StandardCharsets.ISO_8859_1)
-                    .replace(BYTE_ORDER_MARK, "");
+            text = new String(in.readNBytes((int) attributes.size()), StandardCharsets.ISO_8859_1);
         }
+        Result result = PARSED.results.get(text);
+        if (result == null) {
+            result = parse(text.replace(BYTE_ORDER_MARK, ""));
+            PARSED.add(text, result);
+        }
+        return result;
+    }
+
+    private static Result parse(String text) throws IOException {
         HtaccessParser parser = new HtaccessParser(text, false);
         parser.readSection(null);
         if (parser.skippedLegacy && parser.rules.isEmpty() && parser.ignoredLines.isEmpty()) {
@@ -115,10 +145,10 @@ final class HtaccessParser {
             parser = new HtaccessParser(text, true);
             parser.readSection(null);
         }
-        return new Result(new Htaccess(parser.rules, false), parser.ignoredLines);
+        return new Result(new Htaccess(List.copyOf(parser.rules), false), List.copyOf(parser.ignoredLines));
     }
 
-    private void readSection(@Nullable Pattern names) throws IOException {
+    private void readSection(@Nullable NamePattern names) throws IOException {
         Section section = new Section();
         Audience required = combine(readBlock(section, false), false);
         Audience allowed = section.audience();
@@ -130,12 +160,12 @@ final class HtaccessParser {
         addRule(names, Check.ALLOW_DENY, allowed);
     }
 
-    private void addRule(@Nullable Pattern names, Check check, @Nullable Audience audience) throws IOException {
+    private void addRule(@Nullable NamePattern names, Check check, @Nullable Audience audience) throws IOException {
         if (audience != null && audience != Audience.SOME) {
             rules.add(new Rule(names, check, audience == Audience.NOBODY));
         }
-        if (rules.size() > Htaccess.MAX_RULES) {
-            throw new IOException("more than " + Htaccess.MAX_RULES + " access rules");
+        if (Htaccess.exceedLimits(rules)) {
+            throw new IOException("more than " + Htaccess.MAX_RULES + " access rules, or too many long patterns");
         }
     }
 
@@ -186,7 +216,10 @@ final class HtaccessParser {
                 return audience == null ? List.of() : List.of(audience);
             }
             case "<files", "<filesmatch" -> {
-                Pattern names = pattern(words.get(words.size() - 1), tag.equals("<filesmatch") || words.size() > 2);
+                String text = words.get(words.size() - 1);
+                NamePattern names = tag.equals("<filesmatch") || words.size() > 2
+                        ? NamePattern.ofRegex(text)
+                        : NamePattern.ofWildcard(text);
                 if (conditional || names == null) {
                     readBlock(new Section(), true);
                 } else {
@@ -218,7 +251,7 @@ final class HtaccessParser {
             }
             case "allow" -> {
                 if (!conditional) {
-                section.allowed = wider(section.allowed, named);
+                    section.allowed = wider(section.allowed, named);
                 }
                 ignoreIf(!words.contains("all"));
             }
@@ -233,8 +266,11 @@ final class HtaccessParser {
             case "rewriterule" -> {
                 boolean refuses =
                         words.size() > 3 && REFUSING_FLAG.matcher(words.get(3)).find();
-                if (refuses && !conditional && !sawRewrite && EVERY_PATH.matcher(words.get(1)).matches()) {
-section.denyAll();
+                if (refuses
+                        && !conditional
+                        && !sawRewrite
+                        && EVERY_PATH.matcher(words.get(1)).matches()) {
+                    section.denyAll();
                 } else {
                     ignoreIf(refuses);
                 }
@@ -295,22 +331,5 @@ section.denyAll();
             words.add(word.group(3) != null ? word.group() : line.substring(word.start() + 1, word.end() - 1));
         }
         return words;
-    }
-
-    /** Compiles a regular expression or a shell wildcard. Returns null if it is invalid or too long. */
-    private static @Nullable Pattern pattern(String text, boolean isRegex) {
-        if (text.length() > MAX_PATTERN_CHARS) {
-            return null;
-        }
-        String regex = text;
-        if (!isRegex) {
-            String escaped = text.replaceAll("[.+(){}|$\\\\]", "\\\\$0");
-            regex = "^" + escaped.replace("*", ".*").replace('?', '.').replace("[!", "[^") + "\\z";
-        }
-        try {
-            return Pattern.compile(regex, Pattern.DOTALL);
-        } catch (PatternSyntaxException invalid) {
-            return null;
-        }
     }
 }

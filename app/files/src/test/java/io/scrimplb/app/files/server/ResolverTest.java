@@ -129,6 +129,7 @@ final class ResolverTest {
         write("d/sub/.htaccess", "Require all granted");
         for (String text : List.of(
                 "#".repeat(HtaccessParser.MAX_BYTES + 1),
+                ("<FilesMatch " + "a?".repeat(500) + ">\nRequire all granted\n</FilesMatch>\n").repeat(20),
                 "<IfModule a>\n".repeat(HtaccessParser.MAX_NESTING),
                 "<Files a>\nRequire all granted\n</Files>\n".repeat(Htaccess.MAX_RULES + 1))) {
             write("d/.htaccess", text);
@@ -137,13 +138,41 @@ final class ResolverTest {
         Files.delete(file("d/.htaccess"));
         link("d/.htaccess", "gone");
         expect("/d/sub/b.txt 403");
-        assertThat(refusals).hasSize(4).allMatch(problem -> problem.code() == FilesProblem.HTACCESS_UNREADABLE);
+        assertThat(refusals).hasSize(5).allMatch(problem -> problem.code() == FilesProblem.HTACCESS_UNREADABLE);
     }
 
     @Test
     void aPatternThatBacktracksEndlesslyDeniesTheRequest() throws IOException {
         write(".htaccess", "<FilesMatch (.*a){20}b>\nRequire all granted\n</FilesMatch>");
         expect("/" + "a".repeat(200) + " 403");
+
+        for (String withoutReading :
+                List.of("(|)".repeat(60), "^?".repeat(60), "((){999999}){999999}", "()\\1{2000000000}")) {
+            write(".htaccess", "<FilesMatch " + withoutReading + "\\z>\nRequire all granted\n</FilesMatch>");
+            expect("/a 403");
+        }
+    }
+
+    @Test
+    void understandsTheUsualSyntaxOfPatterns() throws IOException {
+        write(
+                ".htaccess",
+                "<FilesMatch (?i)(?<!ok)\\.(?:sql|sw[op]|v\\d{1,2})(~|\\.bak)?$|^#.*?#$|^x(?!y)[^](|]+\\b>\n" + DENY);
+        expect("/a.SQL 403", "/a.swp.bak 403", "/a.v12~ 403", "/#a# 403", "/xz 403");
+        expect("/ok.sql run /index.php", "/a.v123 run /index.php", "/xy run /index.php");
+    }
+
+    @Test
+    void aFileIsParsedAgainOnlyAfterOthersHaveFilledTheCache() throws IOException {
+        write(".htaccess", DENY);
+        HtaccessParser.Result first = HtaccessParser.read(file(""));
+        assertThat(HtaccessParser.read(file(""))).isSameAs(first);
+
+        for (int i = 0; i <= HtaccessParser.MAX_CACHED_BYTES / HtaccessParser.MAX_BYTES; i++) {
+            write("d/.htaccess", "#".repeat(HtaccessParser.MAX_BYTES - i));
+            HtaccessParser.read(file("d"));
+        }
+        assertThat(HtaccessParser.read(file(""))).isEqualTo(first).isNotSameAs(first);
     }
 
     @Test
@@ -214,8 +243,14 @@ final class ResolverTest {
         link("storage", "../storage");
         configure(PHP + ", follow-links: '@/storage', internal: '/dl=@/uploads'");
         // The main configuration file may name any path.
-        settings = new LocalTarget.Directory(settings.dir(), settings.index(), settings.fallback(), false, settings.php(),
-                AllowedDirs.unrestricted(List.of(file(".."))), settings.rules());
+        settings = new LocalTarget.Directory(
+                settings.dir(),
+                settings.index(),
+                settings.fallback(),
+                false,
+                settings.php(),
+                AllowedDirs.unrestricted(List.of(file(".."))),
+                settings.rules());
         link("../storage", "../outside");
         expect("/storage/a run /index.php");
 

@@ -16,7 +16,6 @@ import io.scrimplb.proxy.ProxyEngine;
 import io.scrimplb.proxy.ProxyOptions;
 import io.scrimplb.proxy.ProxyOptions.Transport;
 import io.scrimplb.proxy.filter.RequestInfo;
-import io.scrimplb.proxy.spec.AdminState;
 import io.scrimplb.proxy.spec.BalancePolicy;
 import io.scrimplb.proxy.spec.ConnectionSpec;
 import io.scrimplb.proxy.spec.EndpointProtocol;
@@ -62,7 +61,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** A real proxy in front of directories and Unix sockets. The directories echo their requests. */
 final class LocalEndpointsTest {
     private static final InetSocketAddress ANY_PORT = new InetSocketAddress("127.0.0.1", 0);
-    private static final Optional<LocalContent> CONTENT = Optional.of(new LocalContent("id", List.of(), Optional.empty(), false));
+    private static final Optional<LocalContent> CONTENT =
+            Optional.of(new LocalContent("id", List.of(), Optional.empty(), false));
     private static final String OK = "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok";
 
     @TempDir

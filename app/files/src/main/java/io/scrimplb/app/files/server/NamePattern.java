@@ -1,0 +1,121 @@
+package io.scrimplb.app.files.server;
+
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.regex.PatternSyntaxException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A pattern for file names from an {@code .htaccess} file. Anyone who can write to a site can supply one, so matching is
+ * aborted after a fixed number of steps. Immutable.
+ */
+final class NamePattern {
+    private static final int MAX_CHARS = 1024;
+
+    /** Maximum number of steps that all patterns together may take for one name. */
+    private static final int MAX_STEPS = 1_000_000;
+
+    /**
+     * Matches everywhere, but asks the name for its length. It is inserted into every branch and loop, so that steps are
+     * counted even where a pattern backtracks without reading a character.
+     */
+    private static final String STEP = "(?=)";
+
+    /** The supported elements of a regular expression. */
+    private static final Pattern TOKEN = Pattern.compile("""
+            (?<choice> \\| | \\( (?: \\? (?: <?[=!] | > | [ims-]*[:)] ) | (?!\\?) )
+                     | (?: [*+?] | \\{ \\d+ ,? \\d* } ) [+?]? )
+            | (?<mayBeEmpty> [$^] | \\\\[AbBzZ1-9] )
+            | \\[ \\^?+ \\]?+ (?: \\\\[^cQ] | [^\\[\\]\\\\] )*+ \\]  # a character class
+            | \\\\ (?: x\\p{XDigit}{2} | [dDsSwWhnrt] | \\P{Alnum} )  # an escape
+            | [^(\\[{\\\\]
+            """, Pattern.COMMENTS);
+
+    private final Pattern pattern;
+
+    private NamePattern(Pattern pattern) {
+        this.pattern = pattern;
+    }
+
+    /** Compiles a shell wildcard. Returns null if it is invalid or too long. */
+    static @Nullable NamePattern ofWildcard(String text) {
+        if (text.length() > MAX_CHARS) {
+            return null;
+        }
+        String escaped = text.replaceAll("[.+(){}|$\\\\]", "\\\\$0");
+        return ofRegex("^" + escaped.replace("*", ".*").replace('?', '.').replace("[!", "[^") + "\\z");
+    }
+
+    /** Compiles a regular expression. Returns null if it is invalid, is too long, or uses unsupported syntax. */
+    static @Nullable NamePattern ofRegex(String text) {
+        if (text.length() > MAX_CHARS) {
+            return null;
+        }
+        StringBuilder counted = new StringBuilder(STEP);
+        Matcher token = TOKEN.matcher(text);
+        for (int at = 0; at < text.length(); at = token.end()) {
+            if (!token.region(at, text.length()).lookingAt()) {
+                return null;
+            }
+            if (token.start("mayBeEmpty") >= 0) {
+                counted.append("(?:" + STEP).append(token.group()).append(')');
+            } else {
+                counted.append(token.group()).append(token.start("choice") >= 0 ? STEP : "");
+            }
+        }
+        try {
+            return new NamePattern(Pattern.compile(counted.toString(), Pattern.DOTALL));
+        } catch (PatternSyntaxException invalid) {
+            return null;
+        }
+    }
+
+    /** Returns the length of the compiled expression, to which its heap use is proportional. */
+    int size() {
+        return pattern.pattern().length();
+    }
+
+    /** @throws IllegalStateException if the name has used up its steps */
+    boolean matches(Name name) {
+        // A lookahead asks for the length only if the bounds are transparent.
+        return pattern.matcher(name).useTransparentBounds(true).find();
+    }
+
+    /** A file name that counts the steps of the patterns that examine it. */
+    static final class Name implements CharSequence {
+        private final String text;
+        private int steps;
+
+        Name(String text) {
+            this.text = text;
+        }
+
+        private void countStep() {
+            if (++steps > MAX_STEPS) {
+                throw new IllegalStateException("the pattern is too complex");
+            }
+        }
+
+        @Override
+        public char charAt(int index) {
+            countStep();
+            return text.charAt(index);
+        }
+
+        @Override
+        public int length() {
+            countStep();
+            return text.length();
+        }
+
+        @Override
+        public CharSequence subSequence(int start, int end) {
+            return text.substring(start, end);
+        }
+
+        @Override
+        public String toString() {
+            return text;
+        }
+    }
+}
