@@ -200,7 +200,7 @@ class FilesBesideNginxIT {
         site.write("app.css", "plain");
         site.write("app.css.gz", "compressed");
         Files.writeString(Path.of(URI.create(site.root().toUri() + "%C3%BC")), "umlaut");
-        Files.setLastModifiedTime(site.root().resolve("a.txt"), FileTime.fromMillis(1_000_000_000_500L));
+        Files.setLastModifiedTime(site.root().resolve("a.txt"), FileTime.fromMillis(1_000_000_000_000L));
         ours = site.serve();
         nginx = Ports.any();
         Path file = Files.writeString(directory.resolve("nginx.conf"), NGINX.formatted(nginx, site.root()));

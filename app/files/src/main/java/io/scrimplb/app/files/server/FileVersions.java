@@ -21,17 +21,18 @@ import org.jspecify.annotations.Nullable;
  * Computes the {@link Validators} of files. Thread-safe.
  *
  * <p>The size and modification time do not identify a version, because reproducible builds give every release the same
- * time. The inode does, but differs between machines that serve the same files. So the ETag contains a checksum.
+ * time. The inode does, but differs between machines that serve the same files. So the ETag contains a checksum,
+ * and depends on the inode only if the file is too large to be read completely.
  */
 final class FileVersions {
 
-    /** Files up to this size are always read completely. Larger files are sampled, and their time is added. */
-    static final long CHECKSUM_BYTES = 1 << 20;
+    /**
+     * Files up to this size are read completely. Larger files are only sampled, which helps on read-only images, where
+     * even the inodes of two releases can be equal.
+     */
+    static final long CHECKSUM_BYTES = 8 << 20;
 
-    /** Replaces {@link #CHECKSUM_BYTES} for a file whose time is a whole second, as the times that builds set are. */
-    static final long FIXED_TIME_CHECKSUM_BYTES = 32 << 20;
-
-    /** Maximum number of remembered checksums, at about 150 bytes each. The least recently used is dropped. */
+    /** Maximum number of remembered checksums, and of remembered dates, at about 150 bytes each. */
     static final int MAX_CHECKSUMS = 4096;
 
     private static final int BLOCK_BYTES = 16 * 1024;
@@ -43,10 +44,17 @@ final class FileVersions {
     /** Identifies the contents of a file on this machine. Programs cannot set the time of the last inode change. */
     private record Stamp(@Nullable Object inode, Instant changed) {}
 
+    /** A request path with its Last-Modified date. The path is hashed, because clients choose its length. */
+    private record DatedPath(int pathHash, long modified) {}
+
+    /** Replaces the tag of a date that several versions have had. */
+    private static final String AMBIGUOUS = "";
+
     private final InstantSource clock;
 
     // Guarded by this. The lock is never held during disk I/O.
     private final Map<Stamp, Long> checksums = new LinkedHashMap<>(16, 0.75f, true);
+    private final Map<DatedPath, String> tagsByDate = new LinkedHashMap<>(16, 0.75f, true);
 
     FileVersions(InstantSource clock) {
         this.clock = clock;
@@ -65,39 +73,47 @@ final class FileVersions {
         boolean settled = Objects.equals(stamp.inode(), entry.attributes().fileKey())
                 && changed.plus(TIMESTAMP_PRECISION).isBefore(clock.instant());
 
-        Instant modified = entry.attributes().lastModifiedTime().toInstant();
-        boolean wholeSecond = modified.getNano() == 0;
-        boolean sampled = size > (wholeSecond ? FIXED_TIME_CHECKSUM_BYTES : CHECKSUM_BYTES);
+        boolean sampled = size > CHECKSUM_BYTES;
         Long checksum = settled ? remembered(stamp) : null;
         if (checksum == null) {
             checksum = checksum(file, size, sampled);
             if (settled) {
-                remember(stamp, checksum);
+                remember(checksums, stamp, checksum);
             }
         }
 
-        boolean placeholder = Validators.isPlaceholder(modified.getEpochSecond());
         String tag = Long.toHexString(size) + "-" + Long.toHexString(checksum);
         if (sampled) {
-            Instant time = placeholder ? changed : modified;
-            tag += "-" + Long.toHexString(time.getEpochSecond()) + "." + Integer.toHexString(time.getNano());
+            // The time is mixed with the inode number, which security scanners do not want to see in a tag.
+            long nanos = changed.getEpochSecond() * 1_000_000_000L + changed.getNano();
+            tag += "-" + Long.toHexString(nanos ^ Objects.hashCode(entry.attributes().fileKey()));
         }
-        boolean setByWrite =
-                !wholeSecond || Duration.between(modified, changed).abs().compareTo(TIMESTAMP_PRECISION) < 0;
-        return new Validators(
-                '"' + tag + encoding.map("."::concat).orElse("") + '"',
-                modified.getEpochSecond(),
-                setByWrite && !placeholder);
+        long modified = entry.attributes().lastModifiedTime().toInstant().getEpochSecond();
+        boolean timeIsReliable = !Validators.isPlaceholder(modified)
+                && noteVersion(new DatedPath(entry.path().hashCode(), modified), tag);
+        return new Validators('"' + tag + encoding.map("."::concat).orElse("") + '"', modified, timeIsReliable);
+    }
+
+    /**
+     * Records a version, and returns whether it is the only one that has been seen with its date. A time that a build
+     * has fixed cannot be recognized otherwise, because it looks like the real times that tar and dpkg restore.
+     */
+    private synchronized boolean noteVersion(DatedPath date, String tag) {
+        String known = tagsByDate.get(date);
+        boolean unique = known == null || known.equals(tag);
+        remember(tagsByDate, date, unique ? tag : AMBIGUOUS);
+        return unique;
     }
 
     private synchronized @Nullable Long remembered(Stamp stamp) {
         return checksums.get(stamp);
     }
 
-    private synchronized void remember(Stamp stamp, long checksum) {
-        checksums.put(stamp, checksum);
-        if (checksums.size() > MAX_CHECKSUMS) {
-            checksums.remove(checksums.keySet().iterator().next());
+    /** Adds an entry, and drops the least recently used one if the map is full. */
+    private synchronized <K, V> void remember(Map<K, V> map, K key, V value) {
+        map.put(key, value);
+        if (map.size() > MAX_CHECKSUMS) {
+            map.remove(map.keySet().iterator().next());
         }
     }
 

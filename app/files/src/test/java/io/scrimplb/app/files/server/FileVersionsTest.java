@@ -25,14 +25,32 @@ final class FileVersionsTest {
     private final FileVersions versions = new FileVersions(() -> Instant.now().plusSeconds(60));
 
     @ParameterizedTest
-    @ValueSource(longs = {1, FileVersions.CHECKSUM_BYTES + 1, FileVersions.FIXED_TIME_CHECKSUM_BYTES + 1})
+    @ValueSource(longs = {1, FileVersions.CHECKSUM_BYTES})
     void copiesShareATagButReleasesWithAFixedTimeDoNot(long size) throws IOException {
-        long position = size > FileVersions.FIXED_TIME_CHECKSUM_BYTES ? size - 1 : size / 2;
+        long position = size / 2;
         Validators first = validators(write("first", size, position, 1));
 
         assertThat(validators(write("copy", size, position, 1))).isEqualTo(first);
         assertThat(validators(write("second", size, position, 2)).etag()).isNotEqualTo(first.etag());
-        assertThat(first.timeIsReliable()).isFalse();
+    }
+
+    @Test
+    void largeReleasesThatDifferOnlyBetweenTheSamplesHaveDifferentTags() throws IOException {
+        long size = 5 * FileVersions.CHECKSUM_BYTES;
+        DocumentRoot.Entry first = write("first", size, size / 2, 1);
+
+        assertThat(validators(first).etag())
+                .isEqualTo(validators(first).etag())
+                .isNotEqualTo(validators(write("second", size, size / 2, 2)).etag());
+    }
+
+    @Test
+    void trustsADateUntilTwoVersionsHaveHadIt() throws IOException {
+        assertThat(validators(write("file", 1, 0, 1)).timeIsReliable()).isTrue();
+        assertThat(validators(write("file", 1, 0, 1)).timeIsReliable()).isTrue();
+        assertThat(validators(write("file", 2, 0, 1)).timeIsReliable()).isFalse();
+        assertThat(validators(write("file", 1, 0, 1)).timeIsReliable()).as("after a rollback").isFalse();
+        assertThat(validators(write("other", 2, 0, 1)).timeIsReliable()).isTrue();
     }
 
     @Test
