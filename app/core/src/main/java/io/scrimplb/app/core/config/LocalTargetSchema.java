@@ -58,7 +58,7 @@ final class LocalTargetSchema {
     });
 
     private static final ScalarType<SocketAddress> SOCKET_OR_HOST = new ScalarType<>("unix:PATH or host:port", text -> {
-        if (text.startsWith(UNIX) || text.startsWith("/")) {
+        if (text.startsWith(UNIX) || text.startsWith("unix/") || text.startsWith("/")) {
             return UnixDomainSocketAddress.of(socket(text));
         }
         HostPort address = NetworkTypes.HOST_PORT.parse(text);

@@ -35,6 +35,8 @@ final class LocalTargetSchemaTest {
                     'files': {'dir': '/srv', 'fallback': '/index.php?$args'} | without a query
                     'files': {'dir': '/srv', 'index': '../x'} | must be the name of a file
                     'files': {'dir': '/srv', 'php': '/run/php.sock'} | files.php: must be 'unix:' followed by the absolute path
+                    'files': {'dir': '/srv', 'php': 'unix//run/php.sock'} | files.php: must be 'unix:' followed by the absolute path
+                    'files': {'dir': '/srv', 'root': '/srv'} | use "dir" in "files"
                     'files': {'dir': '/srv', 'no-scripts-in': '**/uploads'} | without wildcards
                     'files': {'dir': '/srv', 'internal': '/a/../b'} | must be a directory within 'dir'
                     'files': {'dir': '/srv', 'internal': '/'} | would close the whole site

@@ -103,7 +103,8 @@ final class FileRequest {
 
     private Runnable resolve(String path, DocumentRoot root, Resolver resolver, FileCache.@Nullable Lookup lookup)
             throws IOException {
-        Resolver.Answer answer = resolver.resolve(path);
+        boolean wantsPage = request.header("Accept").orElse("").contains("text/html");
+        Resolver.Answer answer = resolver.resolve(path, wantsPage);
         Optional<Response> aboutSubstitute = checkSubstitute(resolver.substitute(path, answer));
         if (aboutSubstitute.isPresent()) {
             return sending(aboutSubstitute.get());

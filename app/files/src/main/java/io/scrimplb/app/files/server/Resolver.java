@@ -1,6 +1,7 @@
 package io.scrimplb.app.files.server;
 
 import io.netty.handler.codec.http.HttpResponseStatus;
+import io.scrimplb.app.files.catalogue.FilesProblem;
 import io.scrimplb.app.core.config.LocalTarget;
 import io.scrimplb.app.core.config.SiteRules;
 import io.scrimplb.app.files.server.DocumentRoot.Entry;
@@ -68,8 +69,10 @@ final class Resolver {
      * Decides what to serve for a request.
      *
      * @param path the decoded request path; see {@link RequestPath#decoded}
+     * @param wantsPage whether the client asks for HTML, as a browser does when it navigates. A path such as {@code
+     *     /projects/three.js} is then a route of a single-page application, and not a missing script
      */
-    Answer resolve(String path) throws IOException {
+    Answer resolve(String path, boolean wantsPage) throws IOException {
         if (root.singleFile().isPresent()) {
             return singleFile(root.singleFile().get());
         }
@@ -90,7 +93,7 @@ final class Resolver {
         }
         Optional<Entry> found = root.find(path);
         if (found.isEmpty()) {
-            return isSinglePage() && MediaTypes.isAsset(path) ? NOT_FOUND : fallback();
+            return isSinglePage() && !wantsPage && MediaTypes.isAsset(path) ? NOT_FOUND : fallback();
         }
         return found.get().isDirectory() ? directory(found.get()) : file(found.get(), "");
     }
@@ -217,6 +220,9 @@ final class Resolver {
                 && file.name().endsWith(SCRIPT)
                 && file.realName().endsWith(SCRIPT)) {
             return access.forbidsScript(file) ? FORBIDDEN : new Script(file, pathInfo);
+        }
+        if (settings.php().isEmpty() && file.name().endsWith(SCRIPT)) {
+            root.report(FilesProblem.PHP_NOT_CONFIGURED.of(settings.label()));
         }
         // The pages of a single-page application name the scripts of one release, so a stale page would not load.
         return isSource(file) ? NOT_FOUND : new StaticFile(file, isSinglePage() && MediaTypes.isPage(file.name()));

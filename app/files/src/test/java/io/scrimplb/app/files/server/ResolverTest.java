@@ -39,6 +39,15 @@ final class ResolverTest {
         configure(PHP);
     }
 
+    @Test
+    void namesTheMissingKeyWhenAScriptCannotRun() throws IOException {
+        configure("listing: false");
+
+        expect("/d/ 403");
+
+        assertThat(refusals).extracting(Problem::details).singleElement().asString().contains("files.php");
+    }
+
     /** A semicolon stands for a line break. */
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
@@ -365,7 +374,7 @@ final class ResolverTest {
 
     private String answer(String path) throws IOException {
         DocumentRoot root = new DocumentRoot(settings, refusals::add);
-        return describe(new Resolver(settings, root).resolve(path), root);
+        return describe(new Resolver(settings, root).resolve(path, false), root);
     }
 
     private static String describe(Resolver.Answer answer, DocumentRoot root) throws IOException {

@@ -18,7 +18,8 @@ public final class Suggestion {
     private static final String ADVICE = """
         redir redirect return: use "respond" in an entry of "filters"
         handle_path strip-prefix strip_prefix stripPrefix: use "rewrite" in an entry of "filters"; its "path": "/" strips the prefix
-        root file_server: use "files"
+        file_server: use "files"
+        root alias: use "dir" in "files"
         try_files: use "fallback" in "files"
         browse autoindex: use "listing" in "files"
         php_fastcgi fastcgi_pass: use "php" in "files"
