@@ -75,7 +75,8 @@ class SiteRulesIT {
         assertThat(old.header("cache-control")).isEqualTo("no-cache");
         Reply unchanged = get("/", "If-None-Match: " + old.header("etag"));
         assertThat(unchanged.status() + " " + unchanged.header("cache-control")).isEqualTo("304 no-cache");
-        assertThat(get("/projects/three.js", "Accept: text/html,*/*;q=0.8").body()).isEqualTo("home");
+        assertThat(get("/projects/three.js", "Accept: text/html,*/*;q=0.8").body())
+                .isEqualTo("home");
         assertThat(get("/assets/old.js").status()).isEqualTo(404);
 
         Files.setLastModifiedTime(write("site/index.html", "next"), fixed);

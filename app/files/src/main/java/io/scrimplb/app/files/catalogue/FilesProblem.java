@@ -55,7 +55,11 @@ public enum FilesProblem implements ProblemCode {
             "{name} has run out of temporary space",
             "{machine} {error}.",
             "Free some space in that directory.")),
-    PHP_NOT_CONFIGURED(warning(Subject.APPLICATION, "The scripts of {name} are not run", "Requests for the PHP scripts in {directory} are refused, because PHP is not configured.", "To run them, set files.php, or use 'scrimp add' with --php.")),
+    PHP_NOT_CONFIGURED(warning(
+            Subject.APPLICATION,
+            "The scripts of {name} are not run",
+            "Requests for the PHP scripts in {directory} are refused, because PHP is not configured.",
+            "To run them, set files.php, or use 'scrimp add' with --php.")),
     PHP_UNREACHABLE(error(
             Subject.APPLICATION,
             "PHP is not available for {name}",

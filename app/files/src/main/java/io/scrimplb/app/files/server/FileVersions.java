@@ -86,7 +86,9 @@ final class FileVersions {
         if (sampled) {
             // The time is mixed with the inode number, which security scanners do not want to see in a tag.
             long nanos = changed.getEpochSecond() * 1_000_000_000L + changed.getNano();
-            tag += "-" + Long.toHexString(nanos ^ Objects.hashCode(entry.attributes().fileKey()));
+            tag += "-"
+                    + Long.toHexString(
+                            nanos ^ Objects.hashCode(entry.attributes().fileKey()));
         }
         long modified = entry.attributes().lastModifiedTime().toInstant().getEpochSecond();
         boolean timeIsReliable = !Validators.isPlaceholder(modified)

@@ -49,7 +49,9 @@ final class FileVersionsTest {
         assertThat(validators(write("file", 1, 0, 1)).timeIsReliable()).isTrue();
         assertThat(validators(write("file", 1, 0, 1)).timeIsReliable()).isTrue();
         assertThat(validators(write("file", 2, 0, 1)).timeIsReliable()).isFalse();
-        assertThat(validators(write("file", 1, 0, 1)).timeIsReliable()).as("after a rollback").isFalse();
+        assertThat(validators(write("file", 1, 0, 1)).timeIsReliable())
+                .as("after a rollback")
+                .isFalse();
         assertThat(validators(write("other", 2, 0, 1)).timeIsReliable()).isTrue();
     }
 

@@ -45,7 +45,11 @@ final class ResolverTest {
 
         expect("/d/ 403");
 
-        assertThat(refusals).extracting(Problem::details).singleElement().asString().contains("files.php");
+        assertThat(refusals)
+                .extracting(Problem::details)
+                .singleElement()
+                .asString()
+                .contains("files.php");
     }
 
     /** A semicolon stands for a line break. */
