@@ -113,6 +113,9 @@ final class HealthCall implements Responder.Call {
     public void holdMemory(long bytes) {}
 
     @Override
+    public void holdBuffers(long bytes) {}
+
+    @Override
     public void onClose(Runnable cleanup) {
         if (closed) {
             execute(cleanup);

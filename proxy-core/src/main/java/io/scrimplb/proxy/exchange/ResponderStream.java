@@ -37,6 +37,9 @@ public final class ResponderStream implements EndpointStream {
     /** Maximum number of request bytes buffered for the responder before backpressure is applied to the client. */
     private static final int MAX_UNREAD_BYTES = 64 * 1024;
 
+    /** Replaces {@link #MAX_UNREAD_BYTES} while buffer memory is scarce. */
+    private static final int SCARCE_UNREAD_BYTES = 1024;
+
     /** Number of bytes that a responder may write before it yields to other connections on the loop. */
     private static final int TURN_BYTES = 256 * 1024;
 
@@ -68,6 +71,7 @@ public final class ResponderStream implements EndpointStream {
     private boolean headSent;
     private boolean clientReads = true;
     private long responderBytes;
+    private long responderBufferBytes;
 
     // The responder's pending callbacks.
     private @Nullable Consumer<ByteBuffer> reader;
@@ -238,7 +242,7 @@ public final class ResponderStream implements EndpointStream {
 
     @Override
     public long heldBytes() {
-        return unread.capacity();
+        return unread.capacity() + responderBufferBytes;
     }
 
     @Override
@@ -248,7 +252,7 @@ public final class ResponderStream implements EndpointStream {
 
     @Override
     public boolean isWritable() {
-        return unread.readableBytes() < MAX_UNREAD_BYTES;
+        return unread.readableBytes() < (resources.loop().memory().isScarce() ? SCARCE_UNREAD_BYTES : MAX_UNREAD_BYTES);
     }
 
     @Override
@@ -412,6 +416,12 @@ public final class ResponderStream implements EndpointStream {
         public void holdMemory(long bytes) {
             checkTurn();
             responderBytes = Math.max(0, bytes);
+        }
+
+        @Override
+        public void holdBuffers(long bytes) {
+            checkTurn();
+            responderBufferBytes = Math.max(0, bytes);
         }
 
         @Override

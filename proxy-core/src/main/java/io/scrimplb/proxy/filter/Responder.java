@@ -115,6 +115,9 @@ public interface Responder extends FilterSpec {
          */
         void holdMemory(long bytes);
 
+        /** Like {@link #holdMemory}, but for direct buffers, which have a smaller budget of their own. */
+        void holdBuffers(long bytes);
+
         /**
          * Adds a callback that runs once when the call closes, whether by completion, failure, timeout or client
          * disconnect.

@@ -214,7 +214,7 @@ public final class MemoryLedger {
     }
 
     /** Returns whether buffer memory is scarce. If so, buffer as little data as possible for each new slow client. */
-    boolean isScarce() {
+    public boolean isScarce() {
         return scarce;
     }
 

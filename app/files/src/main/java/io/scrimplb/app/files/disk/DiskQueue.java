@@ -1,5 +1,6 @@
 package io.scrimplb.app.files.disk;
 
+import java.util.concurrent.Semaphore;
 import io.scrimplb.proxy.filter.Responder;
 import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.telemetry.ErrorCause;
@@ -39,6 +40,12 @@ public final class DiskQueue implements Executor {
     static final int MAX_WAITING = 4096;
 
     static final int MAX_WAITING_PER_CLIENT = MAX_WAITING / 4;
+
+    /**
+     * Maximum number of results that wait for their event loops. No budget covers their buffers and open files yet, so
+     * the threads must not run far ahead of a busy loop.
+     */
+    static final int MAX_UNDELIVERED = 64;
 
     private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
@@ -82,6 +89,8 @@ public final class DiskQueue implements Executor {
 
     /** The time at which each busy thread started its task. */
     private final Map<Thread, Long> busySinceNanos = new HashMap<>();
+
+    private final Semaphore resultSlots = new Semaphore(MAX_UNDELIVERED);
 
     private int waitingCount;
     private int threads;
@@ -184,7 +193,8 @@ public final class DiskQueue implements Executor {
         for (Runnable task = take(); task != null; task = take()) {
             try {
                 task.run();
-            } catch (RuntimeException e) {
+            } catch (RuntimeException | Error e) {
+                // A thread that died here would count as hung forever.
                 bugs.add(e);
             }
         }
@@ -205,7 +215,8 @@ public final class DiskQueue implements Executor {
             threads--;
             return null;
         }
-        Long client = waiting.keySet().iterator().next();
+        // Cleanup goes first. If it had only one turn per round, clients could open files faster than they are closed.
+        long client = waiting.containsKey(NO_CLIENT) ? NO_CLIENT : waiting.keySet().iterator().next();
         Queue<Runnable> own = Objects.requireNonNull(waiting.remove(client));
         Runnable task = own.remove();
         waitingCount--;
@@ -223,6 +234,7 @@ public final class DiskQueue implements Executor {
         private final Consumer<T> done;
         private final Consumer<IOException> failed;
         private final Future<?> timer;
+        private boolean holdsSlot;
 
         Task(Responder.Call call, Callable<T> work, Consumer<T> done, Consumer<IOException> failed) {
             this.call = call;
@@ -255,12 +267,14 @@ public final class DiskQueue implements Executor {
 
         @Override
         public void run() {
+            resultSlots.acquireUninterruptibly();
+            holdsSlot = true;
             try {
                 T result = work.call();
                 finish(() -> done.accept(result));
             } catch (IOException e) {
                 fail(e);
-            } catch (Exception | OutOfMemoryError | StackOverflowError e) {
+            } catch (Exception | Error e) {
                 bugs.add(e);
                 fail(new IOException(e));
             }
@@ -273,11 +287,19 @@ public final class DiskQueue implements Executor {
         private void finish(Runnable callback) {
             try {
                 call.execute(() -> {
+                    releaseSlot();
                     timer.cancel(false);
                     callback.run();
                 });
             } catch (RejectedExecutionException ignored) {
                 // The proxy has closed. The garbage collector closes any file that the task has opened.
+                releaseSlot();
+            }
+        }
+
+        private void releaseSlot() {
+            if (holdsSlot) {
+                resultSlots.release();
             }
         }
     }

@@ -1,5 +1,7 @@
 package io.scrimplb.app.files.disk;
 
+import java.util.concurrent.atomic.AtomicLong;
+import io.scrimplb.proxy.transport.FileLimit;
 import io.netty.buffer.ByteBuf;
 import io.scrimplb.seed.io.IoErrorText;
 import java.io.Closeable;
@@ -20,7 +22,10 @@ import java.util.UUID;
 public final class TemporaryFiles {
 
     /** Maximum number of open temporary files. */
-    static final int MAX_FILES = 4096;
+    static final long MAX_FILES = Math.min(4096, FileLimit.OPEN_FILES / 2);
+
+    /** How much data all transfers together may keep in memory in order to avoid temporary files. */
+    private static final long SPARE_MEMORY_BYTES = Runtime.getRuntime().maxMemory() / 16;
 
     private static final Set<StandardOpenOption> NEW_WITHOUT_NAME = Set.of(
             StandardOpenOption.CREATE_NEW,
@@ -46,7 +51,7 @@ public final class TemporaryFiles {
         private static final long serialVersionUID = 1;
 
         private NoSpaceException(Path directory, String reason) {
-            super("cannot keep an upload or a listing in " + directory + " (" + reason + ")");
+            super("cannot keep an upload in " + directory + " (" + reason + ")");
         }
     }
 
@@ -54,6 +59,7 @@ public final class TemporaryFiles {
     private final long maxBytes;
     private final Quota bytes = new Quota();
     private final Quota files = new Quota();
+    private final AtomicLong memoryBytes = new AtomicLong();
     private final DiskQueue queue = new DiskQueue("temporary");
 
     /**
@@ -73,6 +79,16 @@ public final class TemporaryFiles {
     /** Returns the queue for operations on temporary files. */
     public DiskQueue queue() {
         return queue;
+    }
+
+    /** Records a change in the memory used for data that could be kept in temporary files. */
+    public void countMemory(long change) {
+        memoryBytes.addAndGet(change);
+    }
+
+    /** Returns whether transfers should move their data to temporary files as early as possible. */
+    public boolean isMemoryScarce() {
+        return memoryBytes.get() > SPARE_MEMORY_BYTES;
     }
 
     public long usedBytes() {

@@ -165,7 +165,8 @@ final class FastCgiExchange extends ChannelInboundHandlerAdapter {
 
     private void reportMemory() {
         if (!response.isRedirected()) {
-            call.holdMemory(Footprint.SOCKET + unsentBytes + requestBody.memoryBytes() + response.memoryBytes());
+            call.holdBuffers(unsentBytes);
+            call.holdMemory(Footprint.SOCKET + requestBody.memoryBytes() + response.memoryBytes());
         }
     }
 

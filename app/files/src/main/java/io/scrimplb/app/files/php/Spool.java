@@ -1,5 +1,6 @@
 package io.scrimplb.app.files.php;
 
+import io.scrimplb.proxy.transport.TightAllocator;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.scrimplb.app.files.disk.TemporaryFiles;
@@ -28,6 +29,9 @@ final class Spool {
     /** Maximum size of a piece returned by {@link #poll}. A piece fits in one FastCGI record. */
     private static final int PIECE_BYTES = 60 * 1024;
 
+    /** Replaces both sizes while memory is scarce, so that many transfers become slower instead of being aborted. */
+    static final int SCARCE_BYTES = 8 * 1024;
+
     private final Responder.Call call;
     private final TemporaryFiles temporary;
     private final String application;
@@ -45,6 +49,12 @@ final class Spool {
 
     /** The size of the buffer that a disk thread is using, or 0. Only that thread may access the file meanwhile. */
     private int busyBytes;
+
+    /** The memory that {@link #temporary} has counted for this spool. */
+    private long countedBytes;
+
+    /** Changes only when data is added, so that {@link #isFull} does not change unnoticed. */
+    private int maxTailBytes = MEMORY_BYTES;
 
     private @Nullable IOException writeFailure;
     private @Nullable IOException readFailure;
@@ -64,6 +74,7 @@ final class Spool {
 
     /** Appends a copy of the data in memory. The caller must pause its source while {@link #isFull} is true. */
     void add(ByteBuffer data) {
+        maxTailBytes = temporary.isMemoryScarce() ? SCARCE_BYTES : MEMORY_BYTES;
         if (tail.writableBytes() < data.remaining()) {
             // Use a new buffer, because pieces of the old one may still be in use.
             int waiting = tail.readableBytes();
@@ -71,6 +82,17 @@ final class Spool {
             tail = allocate(capacity).writeBytes(tail);
         }
         tail.writeBytes(data);
+        countMemory();
+    }
+
+    private void countMemory() {
+        long bytes = closed ? 0 : memoryBytes();
+        temporary.countMemory(bytes - countedBytes);
+        countedBytes = bytes;
+    }
+
+    private int pieceBytes() {
+        return temporary.isMemoryScarce() ? SCARCE_BYTES : Math.min(PIECE_BYTES, TightAllocator.affordableReadBytes());
     }
 
     private static ByteBuf allocate(int capacity) {
@@ -78,7 +100,7 @@ final class Spool {
     }
 
     boolean isFull() {
-        return tail.readableBytes() > MEMORY_BYTES;
+        return tail.readableBytes() > maxTailBytes;
     }
 
     boolean isEmpty() {
@@ -142,9 +164,13 @@ final class Spool {
                 load();
                 return null;
             }
-            piece = tail.readSlice(Math.min(PIECE_BYTES, tail.readableBytes()));
-            tail = tail.isReadable() ? tail : Unpooled.EMPTY_BUFFER;
+            piece = tail.readSlice(Math.min(pieceBytes(), tail.readableBytes()));
+            if (tail.readableBytes() <= SCARCE_BYTES) {
+                // Such a small remainder is never moved to the file, so it must not keep a large buffer alive.
+                tail = tail.isReadable() ? allocate(tail.readableBytes()).writeBytes(tail) : Unpooled.EMPTY_BUFFER;
+            }
         }
+        countMemory();
         writeFailure = null;
         return piece.nioBuffer();
     }
@@ -152,7 +178,7 @@ final class Spool {
     private void load() {
         FileChannel source = Objects.requireNonNull(file).channel();
         long position = readPosition;
-        int length = (int) Math.min(PIECE_BYTES, writePosition - position);
+        int length = (int) Math.min(pieceBytes(), writePosition - position);
         Callable<ByteBuf> read = () -> {
             ByteBuf piece = allocate(length);
             if (piece.writeBytes(source, position, length) <= 0) {
@@ -169,6 +195,7 @@ final class Spool {
 
     private <T> void runOnDisk(int bytes, Callable<T> work, Consumer<T> done, Consumer<IOException> failed) {
         busyBytes = bytes;
+        countMemory();
         Consumer<T> afterSuccess = done.andThen(result -> diskFinished());
         Consumer<IOException> afterFailure = failed.andThen(cause -> diskFinished());
         if (file == null) {
@@ -180,6 +207,7 @@ final class Spool {
 
     private void diskFinished() {
         busyBytes = 0;
+        countMemory();
         if (closed || readPosition == writePosition) {
             deleteFile();
         }
@@ -202,6 +230,7 @@ final class Spool {
         closed = true;
         loaded = null;
         tail = Unpooled.EMPTY_BUFFER;
+        countMemory();
         if (busyBytes == 0) {
             deleteFile();
         }

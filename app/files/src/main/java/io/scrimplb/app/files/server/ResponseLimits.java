@@ -1,5 +1,6 @@
 package io.scrimplb.app.files.server;
 
+import io.scrimplb.proxy.transport.FileLimit;
 import io.scrimplb.app.files.disk.Quota;
 import io.scrimplb.proxy.filter.Responder;
 import io.scrimplb.proxy.transport.ClientAddresses;
@@ -13,7 +14,7 @@ import java.util.concurrent.ConcurrentHashMap;
 final class ResponseLimits {
     enum Kind {
         /** A response that keeps a file open. Small files are read at once and do not count. */
-        DOWNLOAD(6144),
+        DOWNLOAD((int) Math.min(6144, FileLimit.OPEN_FILES / 2)),
         /** A response with several ranges, which keeps the headers of all its parts in memory. */
         MULTIPART(96),
         /** A directory listing, which keeps its names in memory. They also count in the proxy's budget. */

@@ -1,5 +1,7 @@
 package io.scrimplb.app.files.disk;
 
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.BlockingQueue;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -64,6 +66,35 @@ final class DiskQueueTest {
         assertThat(queue.isStalled()).isTrue();
         releaseThreads();
         await().until(() -> !queue.isStalled());
+    }
+
+    @Test
+    void closesFilesBeforeItOpensMoreAndSurvivesErrors() throws IOException {
+        hang(Duration.ofHours(1));
+        submit("192.0.2.1");
+        queue.execute(() -> {
+            throw new InternalError("expected by the test");
+        });
+        queue.execute(() -> results.add("closed"));
+
+        disk.release();
+
+        await().untilAsserted(() -> assertThat(results).containsExactly("closed", "192.0.2.1"));
+    }
+
+    @Test
+    void waitsForABusyEventLoop() throws IOException {
+        queue = new DiskQueue("test");
+        BlockingQueue<Runnable> loop = new LinkedBlockingQueue<>();
+        StubCall busy = new StubCall("192.0.2.1", loop::add);
+        for (int i = 0; i <= DiskQueue.MAX_UNDELIVERED; i++) {
+            queue.submit(busy.call(), () -> "read", results::add, cause -> {});
+        }
+        await().during(Duration.ofMillis(200)).until(() -> loop.size() == DiskQueue.MAX_UNDELIVERED);
+
+        loop.remove().run();
+
+        await().until(() -> loop.size() == DiskQueue.MAX_UNDELIVERED);
     }
 
     private void hang(Duration timeout) {

@@ -1,5 +1,6 @@
 package io.scrimplb.app.files.disk;
 
+import java.util.concurrent.Executor;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.scrimplb.proxy.filter.RequestInfo;
 import io.scrimplb.proxy.filter.Responder;
@@ -15,6 +16,11 @@ public final class StubCall {
     private final Responder.Call call;
 
     public StubCall(String client) throws IOException {
+        this(client, Runnable::run);
+    }
+
+    /** Creates a call whose tasks are passed to {@code loop} instead. */
+    public StubCall(String client, Executor loop) throws IOException {
         var request = new RequestInfo("GET", "site.test", "/", "/", List.of(), InetAddress.getByName(client), false);
         call = (Responder.Call) Proxy.newProxyInstance(
                 getClass().getClassLoader(),
@@ -25,7 +31,7 @@ public final class StubCall {
                     case "isClosed" -> false;
                     case "onClose" -> cleanups.add((Runnable) arguments[0]);
                     case "execute" -> {
-                        ((Runnable) arguments[0]).run();
+                        loop.execute((Runnable) arguments[0]);
                         yield null;
                     }
                     default -> throw new UnsupportedOperationException(method.getName());
