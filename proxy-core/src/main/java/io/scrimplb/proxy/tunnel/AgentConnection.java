@@ -231,8 +231,7 @@ final class AgentConnection extends TunnelConnection {
                         new Application(streamId, addresses.get(0)),
                         cause -> {
                             // Try the next address. If any address refuses the connection, that becomes the error to
-                            // report. A timeout
-                            // says less, since the address (::1, for example) may not exist on this host.
+                            // report. A timeout says less, since the address (::1, for example) may not exist here.
                             boolean silent = otherwise != TunnelConnectError.REFUSED
                                     && Prober.Result.of(cause).isSilent();
                             connect(

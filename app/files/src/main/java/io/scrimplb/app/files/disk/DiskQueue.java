@@ -1,11 +1,13 @@
 package io.scrimplb.app.files.disk;
 
-import java.util.concurrent.Semaphore;
+import io.netty.channel.Channel;
+import io.netty.util.ReferenceCountUtil;
 import io.scrimplb.proxy.filter.Responder;
 import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.telemetry.ErrorCause;
 import io.scrimplb.proxy.transport.ClientAddresses;
 import io.scrimplb.seed.io.FailureLog;
+import java.io.Closeable;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -18,6 +20,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -110,7 +113,7 @@ public final class DiskQueue implements Executor {
      *
      * <p>Exactly one of the callbacks runs, through {@code call.execute} and never while {@code work} is running. It
      * also runs if the call has closed, so that it can free resources. If the work is not finished within the timeout,
-     * the queue itself answers the call with 503.
+     * the queue itself answers the call with 503. If the event loop has shut down, the queue frees the result.
      *
      * @param failed receives an {@link UnavailableException} if the work was never started
      */
@@ -216,7 +219,9 @@ public final class DiskQueue implements Executor {
             return null;
         }
         // Cleanup goes first. If it had only one turn per round, clients could open files faster than they are closed.
-        long client = waiting.containsKey(NO_CLIENT) ? NO_CLIENT : waiting.keySet().iterator().next();
+        long client = waiting.containsKey(NO_CLIENT)
+                ? NO_CLIENT
+                : waiting.keySet().iterator().next();
         Queue<Runnable> own = Objects.requireNonNull(waiting.remove(client));
         Runnable task = own.remove();
         waitingCount--;
@@ -271,7 +276,9 @@ public final class DiskQueue implements Executor {
             holdsSlot = true;
             try {
                 T result = work.call();
-                finish(() -> done.accept(result));
+                if (!finish(() -> done.accept(result))) {
+                    discard(result);
+                }
             } catch (IOException e) {
                 fail(e);
             } catch (Exception | Error e) {
@@ -284,21 +291,34 @@ public final class DiskQueue implements Executor {
             finish(() -> failed.accept(cause));
         }
 
-        private void finish(Runnable callback) {
+        private static void discard(@Nullable Object result) throws IOException {
+            if (result instanceof Closeable resource) {
+                resource.close();
+            } else if (result instanceof Channel unregistered) {
+                unregistered.unsafe().closeForcibly();
+            } else {
+                ReferenceCountUtil.release(result);
+            }
+        }
+
+        /** Passes a callback to the event loop. Returns false if the loop has shut down. */
+        private boolean finish(Runnable callback) {
             try {
                 call.execute(() -> {
                     releaseSlot();
                     timer.cancel(false);
                     callback.run();
                 });
-            } catch (RejectedExecutionException ignored) {
-                // The proxy has closed. The garbage collector closes any file that the task has opened.
+                return true;
+            } catch (RejectedExecutionException shutDown) {
                 releaseSlot();
+                return false;
             }
         }
 
         private void releaseSlot() {
             if (holdsSlot) {
+                holdsSlot = false;
                 resultSlots.release();
             }
         }

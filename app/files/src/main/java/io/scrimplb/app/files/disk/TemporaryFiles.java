@@ -1,8 +1,7 @@
 package io.scrimplb.app.files.disk;
 
-import java.util.concurrent.atomic.AtomicLong;
-import io.scrimplb.proxy.transport.FileLimit;
 import io.netty.buffer.ByteBuf;
+import io.scrimplb.proxy.transport.FileLimit;
 import io.scrimplb.seed.io.IoErrorText;
 import java.io.Closeable;
 import java.io.IOException;
@@ -14,6 +13,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Creates the temporary files of a process. Together they use at most half of the free disk space, of which each
@@ -25,7 +25,7 @@ public final class TemporaryFiles {
     static final long MAX_FILES = Math.min(4096, FileLimit.OPEN_FILES / 2);
 
     /** How much data all transfers together may keep in memory in order to avoid temporary files. */
-    private static final long SPARE_MEMORY_BYTES = Runtime.getRuntime().maxMemory() / 16;
+    public static final long SPARE_MEMORY_BYTES = Runtime.getRuntime().maxMemory() / 16;
 
     private static final Set<StandardOpenOption> NEW_WITHOUT_NAME = Set.of(
             StandardOpenOption.CREATE_NEW,

@@ -1,11 +1,11 @@
 package io.scrimplb.app.files.php;
 
-import io.scrimplb.proxy.transport.TightAllocator;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.scrimplb.app.files.disk.TemporaryFiles;
 import io.scrimplb.proxy.filter.Responder;
 import io.scrimplb.proxy.transport.ClientAddresses;
+import io.scrimplb.proxy.transport.TightAllocator;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -12,6 +12,7 @@ import io.scrimplb.proxy.http.RequestPath;
 import io.scrimplb.proxy.spec.LocalContent;
 import io.scrimplb.proxy.telemetry.ErrorCause;
 import io.scrimplb.seed.io.IoErrorText;
+import java.io.Closeable;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -211,7 +212,30 @@ final class FileRequest {
     }
 
     private Runnable sending(Response response) {
-        return () -> send(response);
+        return new Sending(response);
+    }
+
+    /** The step that sends a response. If it cannot run, the disk queue closes it instead. */
+    private final class Sending implements Runnable, Closeable {
+        private final Response response;
+
+        Sending(Response response) {
+            this.response = response;
+        }
+
+        @Override
+        public void run() {
+            send(response);
+        }
+
+        @Override
+        public void close() {
+            response.start().release();
+            Body rest = response.rest();
+            if (rest != null) {
+                rest.close();
+            }
+        }
     }
 
     private void send(Response response) {

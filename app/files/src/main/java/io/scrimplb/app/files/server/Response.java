@@ -50,7 +50,12 @@ record Response(EncodedHead head, ByteBuf start, @Nullable Body rest) {
 
     /** Sends the head and the beginning of the body. */
     void begin(Responder.Call call) {
-        call.sendHead(head);
+        try {
+            call.sendHead(head);
+        } catch (RuntimeException | Error e) {
+            start.release();
+            throw e;
+        }
         call.write(start);
     }
 }

@@ -1,9 +1,9 @@
 package io.scrimplb.app.files.server;
 
-import io.scrimplb.proxy.transport.FileLimit;
 import io.scrimplb.app.files.disk.Quota;
 import io.scrimplb.proxy.filter.Responder;
 import io.scrimplb.proxy.transport.ClientAddresses;
+import io.scrimplb.proxy.transport.FileLimit;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 

@@ -1,14 +1,17 @@
 package io.scrimplb.app.files.disk;
 
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.BlockingQueue;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.Semaphore;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -95,6 +98,18 @@ final class DiskQueueTest {
         loop.remove().run();
 
         await().until(() -> loop.size() == DiskQueue.MAX_UNDELIVERED);
+    }
+
+    @Test
+    void freesAResultWhoseEventLoopHasShutDown() throws IOException {
+        ByteBuf piece = Unpooled.buffer(1);
+        StubCall gone = new StubCall("192.0.2.1", task -> {
+            throw new RejectedExecutionException();
+        });
+
+        new DiskQueue("test").submit(gone.call(), () -> piece, read -> {}, cause -> {});
+
+        await().until(() -> piece.refCnt() == 0);
     }
 
     private void hang(Duration timeout) {

@@ -1,6 +1,5 @@
 package io.scrimplb.app.files.disk;
 
-import java.util.concurrent.Executor;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.scrimplb.proxy.filter.RequestInfo;
 import io.scrimplb.proxy.filter.Responder;
@@ -9,6 +8,7 @@ import java.lang.reflect.Proxy;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Executor;
 
 /** A call from a given client, whose tasks run immediately and whose timers never fire. */
 public final class StubCall {

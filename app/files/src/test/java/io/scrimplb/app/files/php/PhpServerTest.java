@@ -224,6 +224,24 @@ final class PhpServerTest {
     }
 
     @Test
+    void transfersMoveToTheDiskEarlyWhileOthersUseTheSpareMemory() throws Exception {
+        start(Long.MAX_VALUE);
+        temporary.countMemory(TemporaryFiles.SPARE_MEMORY_BYTES);
+        try (RawHttp first = upload("192.0.2.1", MIB, 100)) {
+            await().until(temporary::isMemoryScarce);
+            first.send("x".repeat(Spool.SCARCE_BYTES));
+            await().until(() -> temporary.usedBytes() > Spool.SCARCE_BYTES);
+            assertUploadArrives("192.0.2.2", MIB);
+            try (RawHttp client = begin("GET /");
+                    ScriptRun run = new ScriptRun(php)) {
+                assertThat(printLargeResponse(run)).succeedsWithin(PATIENCE);
+                readLargeResponse(client);
+            }
+        }
+        await().until(() -> !temporary.isMemoryScarce());
+    }
+
+    @Test
     void smallUploadsNeedNoDisk() throws IOException {
         start(0);
         assertUploadArrives("192.0.2.1", 0);

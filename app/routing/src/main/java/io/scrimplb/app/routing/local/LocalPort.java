@@ -69,8 +69,7 @@ final class LocalPort {
         ServerSocketChannel socket = ServerSocketChannel.open();
         try {
             // Enable SO_REUSEADDR on the reservation just long enough to bind the listener to the same port. If it
-            // stayed
-            // enabled, any process could take the port while nothing is listening.
+            // stayed enabled, any process could take the port while nothing is listening.
             reservation.setReuseAddress(true);
             try {
                 return socket.setOption(StandardSocketOptions.SO_REUSEADDR, true)
