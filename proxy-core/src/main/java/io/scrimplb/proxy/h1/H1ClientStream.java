@@ -253,7 +253,7 @@ final class H1ClientStream implements ClientStream {
     @Override
     public long bytesTaken() {
         // This is approximate, because pending bytes may include TLS overhead.
-        return bytesOut - LingeringClose.pendingBytes(channel());
+        return bytesOut - LingeringClose.unsentBytes(channel());
     }
 
     @Override

@@ -129,6 +129,12 @@ public final class LingeringClose extends SweepableHandler {
         return waiting == null ? 0 : waiting.totalPendingWriteBytes();
     }
 
+    /** Like {@link #pendingBytes}, but without the part of the oldest buffer that has already been sent. */
+    public static long unsentBytes(Channel channel) {
+        ChannelOutboundBuffer waiting = channel.unsafe().outboundBuffer();
+        return waiting == null ? 0 : waiting.totalPendingWriteBytes() - waiting.currentProgress();
+    }
+
     /**
      * Shuts down a channel's output. With TLS, close_notify is sent first so that the peer does not see an aborted
      * connection.

@@ -9,6 +9,8 @@ import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -65,6 +67,38 @@ class PausedDownloadIT {
                 .allSatisfy(download -> assertThat(
                                 download.getValue().getInputStream().transferTo(OutputStream.nullOutputStream()))
                         .isEqualTo(SIZE));
+    }
+
+    @Test
+    void aClientMayPauseWithinTheFirstBlockOfAFile() throws Exception {
+        port = Ports.listen();
+        root = Files.createDirectory(directory.resolve("www"));
+        Files.writeString(root.resolve("index.html"), "home");
+        Files.write(root.resolve("video.mp4"), new byte[SIZE]);
+        php = PhpFpm.start(rig, directory);
+        new Site(rig, directory).balancer(config -> {
+            ObjectNode settings = config.putObject("load-balancer-config");
+            settings.putObject("timeouts").put("client-idle", "1s");
+            addApplication(settings.putArray("static-backends"), "local");
+        });
+        Waiting.routed(port, "local.test", "home");
+
+        Socket paused = request("/video.mp4");
+        // Each of these connections ends when the idle timeout has passed once more.
+        for (int i = 0; i < 3; i++) {
+            request("/").getInputStream().readAllBytes();
+        }
+
+        assertThat(paused.getInputStream().readNBytes(SIZE).length).isEqualTo(SIZE);
+    }
+
+    private Socket request(String path) throws IOException {
+        Socket socket = new Socket("127.0.0.1", port);
+        rig.closing(socket);
+        socket.setSoTimeout(30_000);
+        String head = "GET " + path + " HTTP/1.1\r\nHost: local.test\r\n\r\n";
+        socket.getOutputStream().write(head.getBytes(StandardCharsets.US_ASCII));
+        return socket;
     }
 
     private void startMachines() throws Exception {
