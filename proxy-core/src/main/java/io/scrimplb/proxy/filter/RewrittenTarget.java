@@ -20,7 +20,8 @@ public final class RewrittenTarget implements ResponseStage {
     private static final String SET_COOKIE = "Set-Cookie";
 
     /** Scheme, authority, path and the rest of a URL (RFC 3986, B). */
-    private static final Pattern URL = Pattern.compile("(?:((?i:https?:)?//)([^/?#]*))?(/[^?#]*)?([?#].*)?");
+    private static final Pattern URL =
+            Pattern.compile("(?:((?i:https?:)?//)([^/?#]*))?(/[^?#]*)?([?#].*)?", Pattern.DOTALL);
 
     private final String scheme;
     private final String authority;

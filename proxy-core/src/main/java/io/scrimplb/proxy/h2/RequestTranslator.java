@@ -258,12 +258,8 @@ public final class RequestTranslator {
     }
 
     private static boolean isTarget(FieldSection in, int field) {
-        for (int i = in.valueStart[field]; i < in.valueEnd[field]; i++) {
-            if (!Ascii.isTarget(in.bytes[i])) {
-                return false;
-            }
-        }
-        return in.valueEnd[field] > in.valueStart[field];
+        int end = in.valueEnd[field];
+        return end > in.valueStart[field] && Ascii.targetEnd(in.bytes, in.valueStart[field], end) == end;
     }
 
     /** Compares a value, case-sensitively. */

@@ -18,11 +18,22 @@ public final class Ascii {
     }
 
     /**
-     * Returns whether a byte may appear unencoded in a request target. This allows visible ASCII except {@code #},
-     * since a request has no fragment.
+     * Returns the index of the first byte that is not allowed in a request target, or {@code to} if there is none.
+     *
+     * <p>A target consists of visible ASCII except {@code #}, since a request has no fragment. The query may also contain
+     * bytes above 127, which clients such as curl do not encode. The path may not, because applications disagree about
+     * the character set of such bytes, and routes and filters depend on the path.
      */
-    public static boolean isTarget(byte b) {
-        return (CLASSES[b & 0xff] & TARGET) != 0;
+    public static int targetEnd(byte[] bytes, int from, int to) {
+        boolean inQuery = false;
+        for (int at = from; at < to; at++) {
+            byte b = bytes[at];
+            if ((CLASSES[b & 0xff] & TARGET) == 0 && !(inQuery && b < 0)) {
+                return at;
+            }
+            inQuery |= b == '?';
+        }
+        return to;
     }
 
     /** Returns whether a byte may appear in a header value: visible ASCII, space, tab, or a byte above 127. */

@@ -208,9 +208,7 @@ public final class RequestHead {
         }
         methodEnd = at++;
         targetStart = at;
-        while (Ascii.isTarget(bytes[at])) {
-            at++;
-        }
+        at = Ascii.targetEnd(bytes, at, length);
         targetEnd = at;
         if (at == targetStart || bytes[at] != ' ') {
             return MALFORMED;

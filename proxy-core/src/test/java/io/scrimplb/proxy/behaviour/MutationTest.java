@@ -107,7 +107,8 @@ class MutationTest {
         assertThat(endpoint.unreadable()).as("seed %d", SEED).isEmpty();
         assertThat(endpoint.requests()).allSatisfy(request -> {
             MessageHead head = request.head();
-            assertThat(head.startLine()).matches("[!#$%&'*+.^_`|~0-9A-Za-z-]+ [\\x21-\\x7e]+ HTTP/1\\.1");
+            assertThat(head.startLine())
+                    .matches("[!#$%&'*+.^_`|~0-9A-Za-z-]+ [\\x21-\\x7e]+(\\?[\\x21-\\x7e\\x80-\\xff]*)? HTTP/1\\.1");
             assertThat(head.all("Host")).hasSizeLessThanOrEqualTo(1);
             assertThat(head.all("Content-Length").size()
                             + head.all("Transfer-Encoding").size())

@@ -219,6 +219,11 @@ class RewriteAndRespondTest {
     void aDirectoryWithTheNameOfThePrefixGetsItsSlash() throws IOException {
         start(rewrite("/docs", "/", ""));
 
+        // The byte 0x85 occurs in UTF-8, but a regular expression takes it for a line break.
+        assertThat(get("/docs/a", "X-Send: Location: /a/?q=\u00d1\u0085b")
+                        .head()
+                        .all("Location"))
+                .containsExactly("/docs/a/?q=\u00d1\u0085b");
         assertThat(get("/docs/docs", "X-Send: Location: /docs/").head().all("Location"))
                 .containsExactly("/docs/docs/");
     }

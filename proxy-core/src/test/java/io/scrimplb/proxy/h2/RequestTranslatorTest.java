@@ -66,6 +66,14 @@ class RequestTranslatorTest {
     }
 
     @Test
+    void bytesAbove127AreAllowedInTheQueryButNotInThePath() {
+        assertThat(refusal(":method: GET", ":scheme: http", ":authority: a.test", ":path: /?q=\u00c3\u00bc"))
+                .isNull();
+        assertThat(fault(true, ":method: GET", ":scheme: http", ":authority: a.test", ":path: /\u00c3\u00bc?q"))
+                .isNotNull();
+    }
+
+    @Test
     void crumbsOfACookieAreJoined() {
         assertThat(form(with(GET, "cookie: a=b", "x: y", "cookie: c=d", "cookie: e=f")))
                 .isEqualTo("GET / HTTP/1.1\r\nhost: a.test\r\nx: y\r\ncookie: a=b; c=d; e=f\r\n\r\n");

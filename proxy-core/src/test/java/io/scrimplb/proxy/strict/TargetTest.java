@@ -62,6 +62,8 @@ class TargetTest {
                         Wire.head("OPTIONS http://a.test/ HTTP/1.1", "Host: a.test"),
                         Wire.arrived("OPTIONS / HTTP/1.1", "Host: a.test")),
                 kept("encoded CR and LF", "RFC 3986 2.1", "GET /%0d%0aX-A:%201 HTTP/1.1"),
+                kept("bytes above 127 in the query", "as nginx and Caddy", "GET /?q=\u00c3\u00bc\u00ff HTTP/1.1"),
+                refused("a DEL in the query", "RFC 3986 2", "GET /?\u007f HTTP/1.1", BAD_LINE),
                 kept("a second question mark", "RFC 3986 3.4", "GET /?a?b HTTP/1.1"),
                 refused(
                         "dot segments that leave the root",

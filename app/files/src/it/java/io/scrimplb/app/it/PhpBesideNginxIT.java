@@ -33,7 +33,7 @@ class PhpBesideNginxIT {
 
     private static final Path TABLE = Path.of("files/src/it/php-beside-nginx.txt");
 
-    /** Debian's FastCGI parameters, with the rules that correspond to {@link #APPLICATION}. */
+    /** Debian's FastCGI parameters, with the rules that correspond to {@link #APPLICATIONS}. */
     private static final String NGINX = """
             daemon off; master_process off; pid nginx.pid;
             events {}
@@ -46,6 +46,7 @@ class PhpBesideNginxIT {
                 listen 127.0.0.1:%d; server_name site.test; root %s; index index.php index.html;
                 auth_basic $realm; auth_basic_user_file users;
                 location / { try_files $uri $uri/ /index.php$is_args$args; }
+                location ^~ /staff/only { return 403; }
                 location ^~ /private/ { internal; }
                 location ~ /uploads/.*\\.php(/|$) { return 403; }
                 location ~ \\.php(/|$) {
@@ -60,11 +61,15 @@ class PhpBesideNginxIT {
             }
             """;
 
-    private static final String APPLICATION = """
-            { "name": "site-%1$d", "listen-port": %1$d, "body-bytes": "1m",
+    private static final String APPLICATIONS = """
+            [
+            { "name": "no-rules-%1$d", "listen-port": %1$d, "files": { "dir": "%2$s", "php": "%3$s" } },
+            { "name": "site-%1$d", "listen-port": %1$d, "domains": ["site.test"], "body-bytes": "1m",
               "files": { "dir": "%2$s", "php": "%3$s", "fallback": "/index.php",
                          "no-scripts-in": ["uploads"], "internal": ["/private"] },
-              "filters": [ { "when": { "headers": { "X-Area": "members" } }, "auth": { "users": { "anna": "%4$s" } } } ] }
+              "filters": [ { "when": { "paths": ["/staff/only"] }, "respond": { "status": 403 } },
+                           { "when": { "headers": { "X-Area": "members" } }, "auth": { "users": { "anna": "%4$s" } } } ] }
+            ]
             """;
 
     /** The hash of the password "secret". */
@@ -126,14 +131,12 @@ class PhpBesideNginxIT {
         int nginx = startNginx(root, php);
         int direct = Ports.listen();
         int throughBackend = Ports.listen();
-        JsonNode own = new ObjectMapper().readTree(APPLICATION.formatted(direct, root, php, HASH));
-        JsonNode announced = new ObjectMapper().readTree(APPLICATION.formatted(throughBackend, root, php, HASH));
+        JsonNode own = new ObjectMapper().readTree(APPLICATIONS.formatted(direct, root, php, HASH));
+        JsonNode announced = new ObjectMapper().readTree(APPLICATIONS.formatted(throughBackend, root, php, HASH));
         Site site = new Site(rig, directory);
-        site.balancer(config -> config.putObject("load-balancer-config")
-                .putArray("static-backends")
-                .add(own));
-        Path backend = site.backendFile(config ->
-                config.putObject("backend-config").putArray("applications").add(announced));
+        site.balancer(config -> config.putObject("load-balancer-config").set("static-backends", own));
+        Path backend =
+                site.backendFile(config -> config.putObject("backend-config").set("applications", announced));
         rig.scrimp("backend", "-c", backend.toString()).start();
         for (int port : List.of(nginx, direct, throughBackend)) {
             Waiting.until(

@@ -9,8 +9,8 @@ import java.util.regex.Pattern;
 public final class Authority {
     private static final String REG_NAME = "(?:[0-9A-Za-z._~!$&'()*+,;=-]|%[0-9A-Fa-f]{2})*";
     private static final Pattern HOST = Pattern.compile("(\\[[^\\]]*\\]|" + REG_NAME + ")(?::[0-9]*)?");
-    private static final Pattern ABSOLUTE = Pattern.compile("([A-Za-z][0-9A-Za-z+.-]*):(.*)");
-    private static final Pattern HTTP_URI = Pattern.compile("(?i:https?)://([^/?]+)([^?]*)(\\?.*)?");
+    private static final Pattern ABSOLUTE = Pattern.compile("([A-Za-z][0-9A-Za-z+.-]*):(.*)", Pattern.DOTALL);
+    private static final Pattern HTTP_URI = Pattern.compile("(?i:https?)://([^/?]+)([^?]*)(\\?.*)?", Pattern.DOTALL);
 
     private Authority() {}
 

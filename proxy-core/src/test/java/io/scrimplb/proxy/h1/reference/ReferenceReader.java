@@ -21,8 +21,11 @@ import java.util.regex.Pattern;
 public final class ReferenceReader {
     private static final String TOKEN = "[!#$%&'*+.^_`|~0-9A-Za-z-]+";
     private static final String TEXT = "[\\t \\x21-\\x7e\\x80-\\xff]*";
-    private static final Pattern REQUEST_LINE =
-            Pattern.compile("(" + TOKEN + ") ([\\x21\\x22\\x24-\\x7e]+) (HTTP/1\\.[0-9])");
+
+    /** Bytes above 127 are allowed only in the query. */
+    private static final Pattern REQUEST_LINE = Pattern.compile(
+            "(" + TOKEN + ") ((?![^?]*[\\x80-\\xff])[\\x21\\x22\\x24-\\x7e\\x80-\\xff]+) (HTTP/1\\.[0-9])");
+
     private static final Pattern STATUS_LINE =
             Pattern.compile("(HTTP/1\\.[01]) +([1-9][0-9][0-9])(?: (" + TEXT + "))?");
     private static final Pattern SENT_STATUS_LINE = Pattern.compile("(HTTP/1\\.1) ([1-9][0-9][0-9]) (" + TEXT + ")");

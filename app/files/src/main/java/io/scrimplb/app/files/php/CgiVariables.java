@@ -33,7 +33,7 @@ final class CgiVariables {
      * framing, and mean nothing in FastCGI.
      */
     private static final Set<String> DROPPED =
-            Set.of("proxy", "connection", "transfer-encoding", "content-length", "expect", "te", "trailer");
+            Set.of("proxy", "connection", "transfer-encoding", "content-length", "te", "trailer");
 
     private CgiVariables() {}
 

@@ -95,7 +95,9 @@ final class Resolver {
         if (found.isEmpty()) {
             return isSinglePage() && !wantsPage && MediaTypes.isAsset(path) ? NOT_FOUND : fallback();
         }
-        return found.get().isDirectory() ? directory(found.get()) : file(found.get(), "");
+        Answer answer = found.get().isDirectory() ? directory(found.get()) : file(found.get(), "");
+        // As in nginx and Caddy, a script cannot be reached through a directory whose name ends in .php.
+        return answer instanceof Script && path.contains(SCRIPT + "/") ? missingScript() : answer;
     }
 
     /**
@@ -143,33 +145,35 @@ final class Resolver {
 
     /**
      * Finds the PHP script that {@code path} names, such as {@code /index.php} in {@code /index.php/blog}. The script
-     * is the first segment that ends in .php and is not a directory.
+     * is the first segment that ends in .php, unless that is a directory.
      */
     private Optional<Answer> script(String path) throws IOException {
-        String segments = path + "/";
-        for (int at = segments.indexOf(SCRIPT + "/"); at >= 0; at = segments.indexOf(SCRIPT + "/", at + 1)) {
-            String name = path.substring(0, at + SCRIPT.length());
-            Optional<Entry> found = DocumentRoot.isHidden(name) ? Optional.empty() : root.find(name);
-            if (found.isEmpty()) {
-                return Optional.of(missingScript(path));
-            }
-            if (!found.get().isDirectory()) {
-                return Optional.of(file(found.get(), path.substring(name.length())));
-            }
+        int at = (path + "/").indexOf(SCRIPT + "/");
+        if (at < 0) {
+            return Optional.empty();
         }
-        return Optional.empty();
+        String name = path.substring(0, at + SCRIPT.length());
+        Optional<Entry> found = DocumentRoot.isHidden(name) ? Optional.empty() : root.find(name);
+        if (found.isEmpty()) {
+            return Optional.of(DocumentRoot.isHidden(path) || isRefusedLink(name) ? NOT_FOUND : missingScript());
+        }
+        return found.get().isDirectory()
+                ? Optional.empty()
+                : Optional.of(file(found.get(), path.substring(name.length())));
+    }
+
+    /** Returns whether a path was not found because it is a symbolic link that must not be followed. */
+    private boolean isRefusedLink(String path) throws IOException {
+        return root.find(path.substring(0, path.lastIndexOf('/') + 1)).isPresent()
+                && Files.isSymbolicLink(root.locate(path));
     }
 
     /**
      * Sends a path such as {@code /contact.php} to the front controller. The missing name is never passed to php-fpm,
-     * which would run the uploaded picture in {@code /picture.jpg/x.php}. Such a path through a file gets 404.
+     * which would run the uploaded picture in {@code /picture.jpg/x.php}.
      */
-    private Answer missingScript(String path) throws IOException {
-        List<Place> places = root.trace(path);
-        boolean isRoute = hasFrontController()
-                && !DocumentRoot.isHidden(path)
-                && !Files.exists(places.get(places.size() - 1).file());
-        return isRoute ? fallback() : NOT_FOUND;
+    private Answer missingScript() throws IOException {
+        return hasFrontController() ? fallback() : NOT_FOUND;
     }
 
     private Answer directory(Entry directory) throws IOException {

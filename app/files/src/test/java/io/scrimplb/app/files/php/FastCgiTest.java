@@ -107,9 +107,12 @@ final class FastCgiTest {
                 .doesNotContainKey("HTTPS");
         assertThat(variables("GET /")).containsEntry("SCRIPT_NAME", "/index.php");
         assertThat(variables("GET /missing.php")).containsEntry("SCRIPT_NAME", "/index.php");
+        assertThat(variables("GET /a.txt/x.php"))
+                .containsEntry("SCRIPT_NAME", "/index.php")
+                .containsEntry("PATH_INFO", "");
         site.write("sub/.git/hook.php", "");
         site.link("foreign.php", "../outside.txt");
-        for (String path : List.of("/a.txt/x.php", "/sub/.git/hook.php", "/foreign.php", "/OLD.PHP", "/source.txt")) {
+        for (String path : List.of("/sub/.git/hook.php", "/foreign.php", "/OLD.PHP", "/source.txt")) {
             assertThat(ask(port, "GET " + path).status()).as(path).isEqualTo(404);
         }
     }

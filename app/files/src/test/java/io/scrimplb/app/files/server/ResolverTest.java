@@ -217,12 +217,12 @@ final class ResolverTest {
                 "/contact.php run /index.php",
                 "/d/old.php/x run /index.php",
                 "/wiki/.NET run /index.php",
-                "/d/a.txt/x.php 404",
+                "/d/a.txt/x.php run /index.php",
                 "/.git/x.php 404",
                 "/d/.env 404",
                 "/missing.css run /index.php");
         configure("php: 'unix:@/s', spa: true");
-        expect("/contact.php 404");
+        expect("/contact.php 404", "/d/a.txt/x.php 404");
     }
 
     @Test
