@@ -280,7 +280,8 @@ class OneProcessIT {
         Path files = Files.createDirectory(directory.resolve("files"));
         Files.writeString(files.resolve("index.html"), "private");
         writeApplication("files", "files: " + files);
-        Site.Balancer balancer = balancer("load-balancer-config");
+        // A directory has a listening port only if tunnels are off.
+        Site.Balancer balancer = balancer("load-balancer-config", "off");
         Waiting.until(
                 "the files are served",
                 () -> !balancer.admin().endpoints("files").isEmpty());

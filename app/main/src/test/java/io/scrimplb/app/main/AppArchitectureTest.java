@@ -95,7 +95,7 @@ final class AppArchitectureTest {
         }
     }
 
-    /** Besides the workers: the control thread, the watchdog, the access log, the admin pools and a shutdown hook. */
+    /** Besides the workers: the control thread, the watchdog, the access log, the admin and disk pools and a shutdown hook. */
     @Test
     void backgroundWorkRunsOnWorkers() {
         assertThat(
@@ -110,6 +110,8 @@ final class AppArchitectureTest {
                         "QueuedAccessLog",
                         "AdminServer",
                         "ResourceWorkers",
+                        "DiskQueue",
+                        "ServedTargets",
                         "Terminal");
     }
 
@@ -145,6 +147,9 @@ final class AppArchitectureTest {
                 "fleet.dns",
                 "core.process.handover",
                 "routing.local.server",
+                "files.catalogue",
+                "files.disk",
+                "files.php",
                 "files.server",
                 "routing.local",
                 "agent.containers.engine");
