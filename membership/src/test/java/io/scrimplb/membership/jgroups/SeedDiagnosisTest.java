@@ -37,7 +37,7 @@ class SeedDiagnosisTest {
     @CsvSource({
         "UNKNOWN, no answer",
         "NO_ANSWER, no answer",
-        "MEMBER, a member answers",
+        "MEMBER, has not admitted this member yet",
         "OTHER_SECRET, another cluster-secret"
     })
     void theLineSaysWhatIsAtTheSeed(Outcome outcome, String words) {

@@ -77,7 +77,7 @@ public abstract class ParsedRequest implements FilteredRequest {
     /** Makes the client use a new connection for future requests. Requests in progress are completed. */
     public void retireConnection() {}
 
-    /** Records whom a filter has authenticated, so that scripts can be told. See {@link ScriptContext.User}. */
+    /** Records whom a filter has authenticated, so that scripts can be told. */
     public void setUser(String scheme, String name) {}
 
     /** Asks for compression of the response, or forbids it. */

@@ -295,7 +295,7 @@ class ApplicationOwnersTest {
         assertThat(cluster.problems())
                 .singleElement()
                 .asString()
-                .contains("tenant", "join with a token that " + (name.equals("other") ? "names" : "lists"));
+                .contains("tenant", "join with a token that " + (name.equals("other") ? "names" : "covers all"));
     }
 
     @Test
