@@ -3,6 +3,7 @@ package io.scrimplb.proxy.exchange;
 import io.scrimplb.proxy.http.Ascii;
 import io.scrimplb.proxy.http.HeaderLines;
 import io.scrimplb.proxy.http.RequestHead;
+import io.scrimplb.proxy.http.RequestPath;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.regex.Pattern;
@@ -82,10 +83,14 @@ final class LoggedRequest {
         return text(0, methodEnd);
     }
 
-    /** Returns the path as the client sent it, with login secrets masked. An empty path is returned as a slash. */
+    /**
+     * Returns the path and query, with login secrets masked and bytes above 127 percent-encoded. An empty path is
+     * returned as a slash.
+     */
     String path() {
         boolean starts = pathEnd > methodEnd && bytes[methodEnd] != '?';
-        return masked(starts ? text(methodEnd, pathEnd) : "/" + text(methodEnd, pathEnd));
+        String target = RequestPath.encodeNonAscii(text(methodEnd, pathEnd));
+        return masked(starts ? target : "/" + target);
     }
 
     /**

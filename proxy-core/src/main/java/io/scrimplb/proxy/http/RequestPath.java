@@ -678,6 +678,26 @@ public final class RequestPath {
     }
 
     /**
+     * Percent-encodes the bytes above 127, which a client may send unencoded in a query. Use this before treating a
+     * request target as text, because each of those bytes would otherwise be read as a Latin-1 character.
+     */
+    public static String encodeNonAscii(String bytes) {
+        StringBuilder text = null;
+        for (int i = 0; i < bytes.length(); i++) {
+            char c = bytes.charAt(i);
+            if (c > 0x7f) {
+                if (text == null) {
+                    text = new StringBuilder().append(bytes, 0, i);
+                }
+                text.append('%').append(HEX.toHexDigits((byte) c));
+            } else if (text != null) {
+                text.append(c);
+            }
+        }
+        return text == null ? bytes : text.toString();
+    }
+
+    /**
      * Removes one level of percent-encoding. A percent sign that is not followed by two hexadecimal digits is left
      * unchanged.
      */

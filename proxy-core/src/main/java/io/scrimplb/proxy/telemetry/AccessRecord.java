@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
  * @param port configured port of the listener; 0 if the operating system chose it
  * @param host host that the client asked for, without the port; null if it named none
  * @param method null if the head was incomplete
- * @param path path and query as the client sent them; null if the head was incomplete
+ * @param path path and query as the client sent them, with bytes above 127 percent-encoded; null if the head was
+ *     incomplete
  * @param protocol such as {@code HTTP/1.1}; {@code tcp} for raw TCP, {@code udp} for a UDP flow, {@code tls} for TLS that was passed through
  * @param status status code that the client got; 0 for none
  * @param bytesIn bytes of the request, head included

@@ -380,6 +380,9 @@ class TelemetryTest {
         assertThat(pooled.connectNanos()).as("a pooled connection").isZero();
         assertThat(pooled.userAgent()).isNull();
         assertThat(pooled.path()).isEqualTo("/again");
+
+        client.get("a.test", "/?q=\u00d1\u0085\u009b\u00ff&access_token=a\u0085b");
+        assertThat(log.next().path()).isEqualTo("/?q=%D1%85%9B%FF&access_token=***");
         assertThat(log.isEmpty()).isTrue();
     }
 

@@ -5,6 +5,7 @@ import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.QueryStringDecoder;
 import io.scrimplb.membership.Claims;
+import io.scrimplb.proxy.http.RequestPath;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
@@ -219,7 +220,7 @@ final class AdminHandler {
 
     private static URI target(HttpRequest request) throws RequestRefusedException {
         try {
-            return new URI(request.uri());
+            return new URI(RequestPath.encodeNonAscii(request.uri()));
         } catch (URISyntaxException bad) {
             throw new RequestRefusedException(400, "the path is not valid");
         }

@@ -373,6 +373,12 @@ class AdminServerTest {
     }
 
     @Test
+    void unencodedBytesInAQueryMeanTheSameAsEncodedBytes() throws Exception {
+        start(null);
+        assertThat(get("/api/v1/things/a?as=üхà").body()).isEqualTo("a üхà\n");
+    }
+
+    @Test
     void aLocalUserWithoutATokenReadsButChangesNothing() throws Exception {
         start(null);
         assertThat(get("/api/v1/things/a").status()).isEqualTo(200);

@@ -1,6 +1,7 @@
 package io.scrimplb.app.access.auth.oidc;
 
 import io.scrimplb.app.core.certificates.JdkCrypto;
+import io.scrimplb.proxy.http.RequestPath;
 import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -43,7 +44,8 @@ public record LoginAttempt(String verifier, long created, String origin, String 
      * long, its query is dropped. If the path alone is too long, the user returns to "/".
      */
     public static LoginAttempt begin(String origin, String target, List<String> groups, long now) {
-        String kept = target.length() <= MAX_TARGET_CHARS ? target : target.split("\\?", 2)[0];
+        String encoded = RequestPath.encodeNonAscii(target);
+        String kept = encoded.length() <= MAX_TARGET_CHARS ? encoded : encoded.split("\\?", 2)[0];
         boolean usable = kept.startsWith("/") && kept.length() <= MAX_TARGET_CHARS;
         return new LoginAttempt(randomText(), now, origin, usable ? kept : "/", hashes(groups));
     }
