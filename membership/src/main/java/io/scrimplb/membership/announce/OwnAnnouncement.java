@@ -111,7 +111,7 @@ public final class OwnAnnouncement {
 
     /**
      * Strips optional data from the applications to make them fit in one announcement. The display-only {@code
-     * definedIn} field goes first. Custom error pages go next, starting with the largest.
+     * definedIn} field is dropped first, and then the custom error pages, starting with the largest.
      */
     private void makeRoom(List<Application> applications, List<String> problems) {
         if (fitting(applications) == applications.size()) {

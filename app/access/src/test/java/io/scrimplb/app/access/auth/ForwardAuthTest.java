@@ -352,7 +352,7 @@ final class ForwardAuthTest {
             {'name': 'a', 'domains': 'a.test'}                                        | needs url or oidc
             {'name': 'a', 'url': 'http://a'}                                          | domains: is required
             {'name': 'a', 'url': 'http://a', 'domains': []}                           | logins[0]: 'domains' is empty
-            {'name': 'a', 'url': 'http://a', 'domains': 'a.test', 'headers': 'Host'}  | writes the header Host itself
+            {'name': 'a', 'url': 'http://a', 'domains': 'a.test', 'headers': 'Host'}  | writes the header Host automatically
             {'name': 'a', 'url': 'http://a', 'domains': 'a.test', 'sign-in': '{url}'} | must be a URL or a path
             {'name': 'a', 'url': 'http://a', 'domains': 'a'}, {'name': 'a', 'url': 'http://b', 'domains': 'b'} | another login
             """)

@@ -70,7 +70,7 @@ final class AddOptions {
                 "Redirects all requests to URL. The request's path and query are kept unless URL has a"
                         + " path. Needs no TARGET",
                 "--redirect");
-        spa = CommandSpecs.flag(spec, "Serves a single-page application: /index.html answers its routes", "--spa");
+        spa = CommandSpecs.flag(spec, "Serves a single-page application from /index.html", "--spa");
         php = CommandSpecs.flag(spec, "Runs the directory's scripts with php-fpm", "--php");
     }
 

@@ -23,7 +23,7 @@ public final class CertificateFileException extends Exception {
         return file;
     }
 
-    /** Returns the reason, phrased to follow the file name. */
+    /** Returns the part of the error message that comes after the file name. */
     public String reason() {
         return reason;
     }

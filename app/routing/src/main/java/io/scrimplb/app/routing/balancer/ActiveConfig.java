@@ -51,7 +51,7 @@ import java.util.stream.Stream;
  * edit for all load balancers. When either changes, the combined result is passed to the control loop. Thread-safe.
  */
 public final class ActiveConfig implements ConfigurationRules, Feature {
-    /** How long a reload waits until the proxy uses the new configuration. */
+    /** Timeout for the proxy to apply a reloaded configuration. */
     private static final long RELOAD_SECONDS = 10;
 
     private final ListenDefaults listen;

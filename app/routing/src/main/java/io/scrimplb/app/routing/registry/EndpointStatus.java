@@ -120,7 +120,7 @@ public record EndpointStatus(
     }
 
     /**
-     * Returns whether the endpoint is a directory or Unix socket on this machine. Its address then only identifies it, and
+     * Returns whether the endpoint is a directory or Unix socket on this machine. If so, the address is only an ID, and
      * should be neither displayed nor probed.
      */
     public boolean isLocalTarget() {
