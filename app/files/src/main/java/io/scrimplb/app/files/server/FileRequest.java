@@ -132,11 +132,12 @@ final class FileRequest {
             return () -> list(listing.directory(), root, resolver);
         }
         Resolver.StaticFile found = (Resolver.StaticFile) answer;
-        FileResponses responses = new FileResponses(root, site.versions(), request, mayBeMultipart);
+        FileResponses responses = new FileResponses(root, site, request, mayBeMultipart);
         Response response = responses.negotiate(found, resolver);
         // Do not cache fallbacks or symlinked files, because they depend on directories that the cache does not watch.
         String ownPath = path.endsWith("/") ? path + found.file().name() : path;
-        if (response.rest() == null
+        if (!responses.isProvisional()
+                && response.rest() == null
                 && request.method().equals("GET")
                 && found.file().path().equals(ownPath)
                 && responses.sources().stream().noneMatch(root::isLinked)) {
@@ -192,8 +193,7 @@ final class FileRequest {
         submit(null, (root, resolver) -> {
             Resolver.Answer answer = resolver.internal(path.get());
             if (answer instanceof Resolver.StaticFile found) {
-                return sending(new FileResponses(root, site.versions(), request, mayBeMultipart)
-                        .withHeaders(found.file(), kept));
+                return sending(new FileResponses(root, site, request, mayBeMultipart).withHeaders(found.file(), kept));
             }
             int status = ((Resolver.Refusal) answer).status().code();
             logRefusal(

@@ -37,16 +37,17 @@ final class FileResponses {
     private static final String CONTENT_TYPE = "Content-Type";
 
     private final DocumentRoot root;
-    private final FileVersions versions;
+    private final Site site;
     private final RequestInfo request;
     private final boolean mayBeMultipart;
     private final List<Entry> sources = new ArrayList<>();
     private final List<HttpHeader> headers = new ArrayList<>();
+    private boolean provisional;
 
     /** @param mayBeMultipart false to answer a request for several ranges with the whole file */
-    FileResponses(DocumentRoot root, FileVersions versions, RequestInfo request, boolean mayBeMultipart) {
+    FileResponses(DocumentRoot root, Site site, RequestInfo request, boolean mayBeMultipart) {
         this.root = root;
-        this.versions = versions;
+        this.site = site;
         this.request = request;
         this.mayBeMultipart = mayBeMultipart;
     }
@@ -95,6 +96,11 @@ final class FileResponses {
         return sources;
     }
 
+    /** Returns whether the response's tag can change although its file does not, which rules out caching. */
+    boolean isProvisional() {
+        return provisional;
+    }
+
     private static Instant modified(Entry file) {
         return file.attributes().lastModifiedTime().toInstant();
     }
@@ -111,11 +117,12 @@ final class FileResponses {
         Response response = null;
         try {
             long size = file.size();
-            Validators version = versions.of(entry, file, size, encoding);
+            Validators version = site.versions().of(entry, file, size, encoding, site.checksums());
+            provisional = version.isProvisional();
             if (version.failsPrecondition(request)) {
                 return Response.of(412);
             }
-            version.addTo(headers);
+            version.addTo(headers, request);
             if (version.isUnchanged(request)) {
                 return Response.withoutBody(Response.head(304, headers, -1));
             }

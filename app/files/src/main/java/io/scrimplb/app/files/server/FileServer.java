@@ -89,5 +89,6 @@ final class FileServer implements DirectoryServer {
     @Override
     public void close() {
         cache.removeAll(site);
+        site.checksums().close();
     }
 }

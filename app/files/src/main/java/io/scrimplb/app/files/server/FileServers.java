@@ -52,6 +52,7 @@ public final class FileServers implements DirectoryServers {
                 php,
                 limits,
                 versions,
+                new BackgroundChecksums(disk::executeInTurn),
                 refusals);
         return new FileServer(site, cache, new ApplicationProblem(application, held));
     }

@@ -21,14 +21,16 @@ import org.jspecify.annotations.Nullable;
  * Computes the {@link Validators} of files. Thread-safe.
  *
  * <p>The size and modification time do not identify a version, because reproducible builds give every release the same
- * time. The inode does, but differs between machines that serve the same files. So the ETag contains a checksum,
- * and depends on the inode only if the file is too large to be read completely.
+ * time. The inode does, but differs between machines that serve the same files. So the ETag contains a checksum.
+ *
+ * <p>A request only samples a large file. If its time has a fraction of a second, the time is real and completes the
+ * tag. Otherwise, the file has a provisional tag, based on its inode, until {@link BackgroundChecksums} has read it.
  */
 final class FileVersions {
 
     /**
-     * Files up to this size are read completely. Larger files are only sampled, which helps on read-only images, where
-     * even the inodes of two releases can be equal.
+     * Files up to this size are read completely during a request. Larger files are sampled, which helps on read-only
+     * images, where even the inodes of two releases can be equal.
      */
     static final long CHECKSUM_BYTES = 8 << 20;
 
@@ -42,7 +44,13 @@ final class FileVersions {
     private static final Duration TIMESTAMP_PRECISION = Duration.ofMillis(2_100);
 
     /** Identifies the contents of a file on this machine. Programs cannot set the time of the last inode change. */
-    private record Stamp(@Nullable Object inode, Instant changed) {}
+    record Stamp(@Nullable Object inode, Instant changed) {
+        static Stamp of(Entry entry) throws IOException {
+            Map<String, Object> current = Files.readAttributes(entry.real(), "unix:ctime,fileKey");
+            return new Stamp(
+                    current.get("fileKey"), ((FileTime) Objects.requireNonNull(current.get("ctime"))).toInstant());
+        }
+    }
 
     /** A request path with its Last-Modified date. The path is hashed, because clients choose its length. */
     private record DatedPath(int pathHash, long modified) {}
@@ -66,34 +74,56 @@ final class FileVersions {
      * @param encoding the encoding of a precompressed file. It gives the tag a suffix such as {@code .gzip}, which
      *     deliberately differs from {@code -gzip}, the suffix for responses compressed by a load balancer
      */
-    Validators of(Entry entry, FileChannel file, long size, Optional<String> encoding) throws IOException {
-        Map<String, Object> current = Files.readAttributes(entry.real(), "unix:ctime,fileKey");
-        Instant changed = ((FileTime) Objects.requireNonNull(current.get("ctime"))).toInstant();
-        Stamp stamp = new Stamp(current.get("fileKey"), changed);
+    Validators of(Entry entry, FileChannel file, long size, Optional<String> encoding, BackgroundChecksums background)
+            throws IOException {
+        Stamp stamp = Stamp.of(entry);
         boolean settled = Objects.equals(stamp.inode(), entry.attributes().fileKey())
-                && changed.plus(TIMESTAMP_PRECISION).isBefore(clock.instant());
+                && stamp.changed().plus(TIMESTAMP_PRECISION).isBefore(clock.instant());
 
         boolean sampled = size > CHECKSUM_BYTES;
         Long checksum = settled ? remembered(stamp) : null;
         if (checksum == null) {
             checksum = checksum(file, size, sampled);
             if (settled) {
-                remember(checksums, stamp, checksum);
+                synchronized (this) {
+                    remember(checksums, stamp, checksum);
+                }
             }
         }
 
-        String tag = Long.toHexString(size) + "-" + Long.toHexString(checksum);
-        if (sampled) {
+        Instant time = entry.attributes().lastModifiedTime().toInstant();
+        boolean provisional = sampled && time.getNano() == 0;
+        String tag = tag(size, checksum);
+        if (provisional) {
             // The time is mixed with the inode number, which security scanners do not want to see in a tag.
-            long nanos = changed.getEpochSecond() * 1_000_000_000L + changed.getNano();
             tag += "-"
-                    + Long.toHexString(
-                            nanos ^ Objects.hashCode(entry.attributes().fileKey()));
+                    + Long.toHexString(nanos(stamp.changed())
+                            ^ Objects.hashCode(entry.attributes().fileKey()));
+        } else if (sampled) {
+            tag += "-" + Long.toHexString(nanos(time));
         }
-        long modified = entry.attributes().lastModifiedTime().toInstant().getEpochSecond();
+        long modified = time.getEpochSecond();
+        // The date stays associated with the provisional tag, so that the final tag does not count as a second version.
         boolean timeIsReliable = !Validators.isPlaceholder(modified)
                 && noteVersion(new DatedPath(entry.path().hashCode(), modified), tag);
-        return new Validators('"' + tag + encoding.map("."::concat).orElse("") + '"', modified, timeIsReliable);
+        Long complete = provisional && settled ? background.request(entry, stamp, size) : null;
+        return new Validators(
+                quote(complete == null ? tag : tag(size, complete), encoding),
+                provisional ? Optional.of(quote(tag, encoding)) : Optional.empty(),
+                modified,
+                timeIsReliable);
+    }
+
+    private static String tag(long size, long checksum) {
+        return Long.toHexString(size) + "-" + Long.toHexString(checksum);
+    }
+
+    private static String quote(String tag, Optional<String> encoding) {
+        return '"' + tag + encoding.map("."::concat).orElse("") + '"';
+    }
+
+    private static long nanos(Instant time) {
+        return time.getEpochSecond() * 1_000_000_000L + time.getNano();
     }
 
     /**
@@ -112,24 +142,42 @@ final class FileVersions {
     }
 
     /** Adds an entry, and drops the least recently used one if the map is full. */
-    private synchronized <K, V> void remember(Map<K, V> map, K key, V value) {
+    static <K, V> void remember(Map<K, V> map, K key, V value) {
         map.put(key, value);
         if (map.size() > MAX_CHECKSUMS) {
             map.remove(map.keySet().iterator().next());
         }
     }
 
-    /** Combines two CRCs into 64 bits. Processors compute them much faster than a cryptographic hash. */
     private static long checksum(FileChannel file, long size, boolean sampled) throws IOException {
-        CRC32 high = new CRC32();
-        CRC32C low = new CRC32C();
-        ByteBuffer block = ByteBuffer.allocate((int) Math.min(size, BLOCK_BYTES));
-        long blocks = sampled ? SAMPLES : (size + BLOCK_BYTES - 1) / BLOCK_BYTES;
-        for (long i = 0; i < blocks; i++) {
-            file.read(block.clear(), sampled ? (size - BLOCK_BYTES) * i / (SAMPLES - 1) : i * BLOCK_BYTES);
-            high.update(block.flip());
-            low.update(block.rewind());
+        Checksum checksum = new Checksum();
+        if (sampled) {
+            for (int i = 0; i < SAMPLES; i++) {
+                long start = (size - BLOCK_BYTES) * i / (SAMPLES - 1);
+                checksum.add(file, start, start + BLOCK_BYTES);
+            }
+        } else {
+            checksum.add(file, 0, size);
         }
-        return (high.getValue() << Integer.SIZE) | low.getValue();
+        return checksum.value();
+    }
+
+    /** Combines two CRCs into 64 bits. Processors compute them much faster than a cryptographic hash. */
+    static final class Checksum {
+        private final CRC32 high = new CRC32();
+        private final CRC32C low = new CRC32C();
+
+        void add(FileChannel file, long start, long end) throws IOException {
+            ByteBuffer block = ByteBuffer.allocate((int) Math.min(end - start, BLOCK_BYTES));
+            for (long position = start; position < end; position += BLOCK_BYTES) {
+                file.read(block.clear(), position);
+                high.update(block.flip());
+                low.update(block.rewind());
+            }
+        }
+
+        long value() {
+            return (high.getValue() << Integer.SIZE) | low.getValue();
+        }
     }
 }

@@ -15,4 +15,5 @@ record Site(
         Optional<PhpServer> php,
         ResponseLimits limits,
         FileVersions versions,
+        BackgroundChecksums checksums,
         RefusalLog refusals) {}

@@ -12,11 +12,12 @@ import java.util.stream.Stream;
  * The ETag and modification time of a file, used to evaluate conditional requests (RFC 9110, 13).
  *
  * @param etag the entity tag, including its quotes
+ * @param provisionalTag the tag that this machine uses until it has read a large file, and still accepts afterwards
  * @param modified the modification time in seconds since the epoch
  * @param timeIsReliable false if another version of the file may have the same time, so that only the tag can show that
  *     a client's copy is current
  */
-record Validators(String etag, long modified, boolean timeIsReliable) {
+record Validators(String etag, Optional<String> provisionalTag, long modified, boolean timeIsReliable) {
 
     /** 2 January 2000. Build tools erase file times by setting a date in 1970, 1980 or 1985, or the start of 2000. */
     private static final long EARLIEST_REAL_SECOND = 946_771_200;
@@ -25,8 +26,14 @@ record Validators(String etag, long modified, boolean timeIsReliable) {
         return modified < EARLIEST_REAL_SECOND;
     }
 
-    void addTo(List<HttpHeader> response) {
-        response.add(new HttpHeader("ETag", etag));
+    boolean isProvisional() {
+        return provisionalTag.equals(Optional.of(etag));
+    }
+
+    void addTo(List<HttpHeader> response, RequestInfo request) {
+        // Clients reject a 206 or 304 response whose tag differs from the tag of their copy.
+        String sent = provisionalTag.filter(tag -> isNamedBy(request, tag)).orElse(etag);
+        response.add(new HttpHeader("ETag", sent));
         // Browsers keep a file for a tenth of its age without asking again, which would be years for a placeholder.
         if (!isPlaceholder(modified)) {
             response.add(new HttpHeader("Last-Modified", DateFormatter.format(new Date(modified * 1000))));
@@ -56,7 +63,17 @@ record Validators(String etag, long modified, boolean timeIsReliable) {
     /** Returns whether the If-Range header is absent or matches this version of the file. */
     boolean allowsRange(RequestInfo request) {
         String version = request.header("If-Range").orElse(null);
-        return version == null || version.equals(etag) || isTime(request, "If-Range");
+        return version == null || matches(version) || isTime(request, "If-Range");
+    }
+
+    private boolean matches(String tag) {
+        return tag.equals(etag) || provisionalTag.equals(Optional.of(tag));
+    }
+
+    private static boolean isNamedBy(RequestInfo request, String tag) {
+        return Stream.of("If-Range", "If-Match", "If-None-Match")
+                .flatMap(name -> request.values(name).stream())
+                .anyMatch(line -> line.contains(tag));
     }
 
     private boolean isTime(RequestInfo request, String name) {
@@ -75,6 +92,6 @@ record Validators(String etag, long modified, boolean timeIsReliable) {
         return lines.stream()
                 .flatMap(line -> Stream.of(line.split(",", -1)))
                 .map(String::strip)
-                .anyMatch(tag -> tag.equals("*") || tag.equals(etag) || (weak && tag.equals("W/" + etag)));
+                .anyMatch(tag -> tag.equals("*") || matches(weak && tag.startsWith("W/") ? tag.substring(2) : tag));
     }
 }

@@ -232,6 +232,7 @@ final class FileCacheTest {
                 Optional.empty(),
                 new ResponseLimits(),
                 new FileVersions(InstantSource.system()),
+                new BackgroundChecksums(step -> {}),
                 new RefusalLog(InstantSource.system(), line -> {}));
     }
 
