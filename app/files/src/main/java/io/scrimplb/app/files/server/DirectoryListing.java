@@ -13,7 +13,7 @@ import java.util.Optional;
 
 /**
  * Renders a directory listing that shows only the entries that a client may fetch. The page is rendered piece by piece
- * as the client reads it, so that only the names stay in memory.
+ * as the client reads it, so that only the names have to be kept.
  */
 final class DirectoryListing implements Body {
 
@@ -22,25 +22,25 @@ final class DirectoryListing implements Body {
 
     private static final int PIECE_CHARS = 16 * 1024;
 
-    /** Estimated heap use of a name, excluding its characters. */
-    private static final int NAME_OVERHEAD_BYTES = 48;
-
     private final String path;
     private final DocumentRoot root;
     private final Resolver resolver;
-    private final List<String> names;
+    private final NameQueue names;
+    private final int count;
     private int next;
 
-    private DirectoryListing(Entry directory, DocumentRoot root, Resolver resolver) throws IOException {
+    private DirectoryListing(Entry directory, DocumentRoot root, Resolver resolver, Site site, long client) throws IOException {
         this.path = directory.path();
         this.root = root;
         this.resolver = resolver;
-        this.names = root.names(directory, MAX_NAMES + 1);
-        Collections.sort(names);
+        List<String> sorted = root.names(directory, MAX_NAMES + 1);
+        Collections.sort(sorted);
+        this.count = sorted.size();
+        this.names = new NameQueue(sorted, site.temporary(), site.application(), client);
     }
 
-    static Response of(Entry directory, DocumentRoot root, Resolver resolver) throws IOException {
-        DirectoryListing listing = new DirectoryListing(directory, root, resolver);
+    static Response of(Entry directory, DocumentRoot root, Resolver resolver, Site site, long client) throws IOException {
+        DirectoryListing listing = new DirectoryListing(directory, root, resolver, site, client);
         ByteBuf start = listing.read();
         List<HttpHeader> headers = List.of(new HttpHeader("Content-Type", "text/html; charset=utf-8"));
         return listing.hasMore()
@@ -50,31 +50,45 @@ final class DirectoryListing implements Body {
 
     @Override
     public ByteBuf read() throws IOException {
+try {
+return renderPiece();
+} catch (IOException | RuntimeException e) {
+close();
+throw e;
+}
+}
+
+private ByteBuf renderPiece() throws IOException {
         StringBuilder html = new StringBuilder(next == 0 ? heading() : "");
         int end = html.length() + PIECE_CHARS;
         while (hasMore() && html.length() < end) {
-            Optional<Entry> entry = find(root, path + names.get(next++));
+            Optional<Entry> entry = find(root, path + names.remove());
+next++;
             if (entry.isPresent() && resolver.maySend(entry.get())) {
                 row(entry.get(), html);
             }
         }
         if (!hasMore()) {
+close();
             html.append("</table>\n")
-                    .append(names.size() > MAX_NAMES ? "<p>There are more files than can be listed.\n" : "");
+                    .append(count > MAX_NAMES ? "<p>There are more files than can be listed.\n" : "");
         }
         return Response.text(html.toString());
     }
 
     @Override
     public boolean hasMore() {
-        return next < Math.min(names.size(), MAX_NAMES);
+        return next < Math.min(count, MAX_NAMES);
     }
 
     @Override
     public long heldBytes() {
-        return names.stream()
-                .mapToLong(name -> NAME_OVERHEAD_BYTES + name.length())
-                .sum();
+        return names.heldBytes();
+}
+
+@Override
+public void close() {
+names.close();
     }
 
     private String heading() {

@@ -1,5 +1,6 @@
 package io.scrimplb.app.files.server;
 
+import io.scrimplb.proxy.transport.ClientAddresses;
 import io.scrimplb.app.files.catalogue.FilesProblem;
 import io.scrimplb.app.files.disk.DiskQueue;
 import io.scrimplb.app.files.php.PhpScript;
@@ -164,8 +165,9 @@ final class FileRequest {
 
     private void list(DocumentRoot.Entry directory, DocumentRoot root, Resolver resolver) {
         if (reserve(ResponseLimits.Kind.LISTING)) {
+long client = ClientAddresses.clientKey(request.client());
             DiskQueue.Ticket ticket = site.disk()
-                    .resume(call, () -> DirectoryListing.of(directory, root, resolver), this::send, this::fail);
+                    .resume(call, () -> sending(DirectoryListing.of(directory, root, resolver, site, client)), Runnable::run, this::fail);
             call.onClose(ticket::cancel);
         } else {
             call.reply(TOO_MANY_DOWNLOADS);

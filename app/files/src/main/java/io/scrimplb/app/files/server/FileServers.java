@@ -47,7 +47,7 @@ public final class FileServers implements DirectoryServers {
         Site site = new Site(
                 application,
                 directory,
-                disk,
+                disk, temporary,
                 new ApplicationProblem(application, held),
                 php,
                 limits,

@@ -17,7 +17,7 @@ final class ResponseLimits {
         DOWNLOAD((int) Math.min(6144, FileLimit.OPEN_FILES / 2)),
         /** A response with several ranges, which keeps the headers of all its parts in memory. */
         MULTIPART(96),
-        /** A directory listing, which keeps its names in memory. They also count in the proxy's budget. */
+        /** A directory listing, which keeps its names in memory or in a temporary file. */
         LISTING(192);
 
         final int capacity;

@@ -1,5 +1,6 @@
 package io.scrimplb.app.files.server;
 
+import io.scrimplb.app.files.disk.TemporaryFiles;
 import io.scrimplb.app.core.config.LocalTarget;
 import io.scrimplb.app.files.disk.DiskQueue;
 import io.scrimplb.app.files.php.PhpServer;
@@ -11,6 +12,7 @@ record Site(
         String application,
         LocalTarget.Directory settings,
         DiskQueue disk,
+        TemporaryFiles temporary,
         ApplicationProblem diskProblem,
         Optional<PhpServer> php,
         ResponseLimits limits,

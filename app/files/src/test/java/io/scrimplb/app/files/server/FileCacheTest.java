@@ -1,5 +1,6 @@
 package io.scrimplb.app.files.server;
 
+import io.scrimplb.app.files.disk.TemporaryFiles;
 import static io.scrimplb.app.routing.local.RawHttp.ask;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -227,7 +228,7 @@ final class FileCacheTest {
         return new Site(
                 "site",
                 settings,
-                new DiskQueue("site"),
+                new DiskQueue("site"), new TemporaryFiles(Optional.empty()),
                 new ApplicationProblem("site", () -> false),
                 Optional.empty(),
                 new ResponseLimits(),
