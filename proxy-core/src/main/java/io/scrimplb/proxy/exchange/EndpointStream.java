@@ -61,6 +61,11 @@ public interface EndpointStream {
     /** Returns the memory used by buffered data in both directions. */
     long heldBytes();
 
+    /** Returns whether a responder in this process is still expected to read more of the request body. */
+    default boolean receivesUploadLocally() {
+        return false;
+    }
+
     /** Returns the endpoint connection if this stream has exclusive use of it, otherwise null. */
     default @Nullable Channel ownChannel() {
         return null;

@@ -893,6 +893,10 @@ public final class Exchange {
         return to == null ? 0 : to.heldBytes();
     }
 
+    public boolean receivesUploadLocally() {
+        return endpoint != null && endpoint.receivesUploadLocally();
+    }
+
     /** Calls {@code action} with the endpoint connection if this exchange has exclusive use of it. */
     public void forEachEndpoint(Consumer<Channel> action) {
         Channel own = endpoint == null ? null : endpoint.ownChannel();

@@ -500,6 +500,11 @@ public final class H1ClientConnection extends SweepableHandler {
     }
 
     @Override
+    public boolean receivesUploadLocally() {
+        return exchange != null && exchange.receivesUploadLocally();
+    }
+
+    @Override
     public void forEachEndpoint(Consumer<Channel> action) {
         if (exchange != null) {
             exchange.forEachEndpoint(action);

@@ -71,6 +71,8 @@ public final class ResponderListener {
             @Override
             protected void initChannel(Channel channel) {
                 ClientAddresses.markShared(channel);
+                // All connections come from load balancers, so their addresses cannot tell which site is flooded.
+                ClientAddresses.setMemoryOwner(channel, responder);
                 channel.config().setWriteBufferWaterMark(WATER_MARK);
                 h1.loop.memory().watch(channel);
                 channel.pipeline().addLast(new H1ClientConnection(h1, new ListenerHandle(counters, responder), null));

@@ -35,6 +35,7 @@ public record ClientAddresses(
     private static final AttributeKey<ProxyHeader> HEADER = AttributeKey.valueOf(ClientAddresses.class, "header");
 
     private static final AttributeKey<Boolean> SHARED = AttributeKey.valueOf(ClientAddresses.class, "shared");
+    private static final AttributeKey<Object> OWNER = AttributeKey.valueOf(ClientAddresses.class, "owner");
 
     /**
      * Returns the addresses of a client channel. Must be called on its event loop, and the first call must occur while
@@ -95,6 +96,19 @@ public record ClientAddresses(
     public static long clientKey(InetAddress client) {
         long network = network(client);
         return client instanceof Inet6Address ? network & ~SUBNET_BITS : network;
+    }
+
+    /**
+     * Attributes a channel's memory to {@code owner} instead of to its client. When memory runs out, the owner that uses
+     * the most loses connections first.
+     */
+    public static void setMemoryOwner(Channel channel, Object owner) {
+        channel.attr(OWNER).set(owner);
+    }
+
+    /** Returns the owner of a channel's memory, which by default is its client key. */
+    static Object memoryOwner(@Nullable Channel channel) {
+        return channel != null && channel.hasAttr(OWNER) ? channel.attr(OWNER).get() : clientKey(channel);
     }
 
     /** The client's address for a log line. */

@@ -84,7 +84,7 @@ final class EvictionOrder {
      * selects every connection that uses memory in that area.
      */
     List<Sweepable> choose(Area area, long bytes, long nowNanos) {
-        Map<Long, Client> clients = new HashMap<>();
+        Map<Object, Client> clients = new HashMap<>();
         long all = 0;
         for (Entry entry : entries.values()) {
             entry.weigh(area, nowNanos);
@@ -126,7 +126,7 @@ final class EvictionOrder {
     /** One connection's statistics, used to decide which connections to close first. */
     private static final class Entry {
         final Sweepable holder;
-        final long client;
+        final Object client;
         long mark;
         long progressNanos;
 
@@ -140,7 +140,7 @@ final class EvictionOrder {
 
         Entry(Sweepable holder, long nowNanos) {
             this.holder = holder;
-            this.client = ClientAddresses.clientKey(holder.clientChannel());
+            this.client = ClientAddresses.memoryOwner(holder.clientChannel());
             this.progressNanos = nowNanos;
             this.emptyNanos = nowNanos;
         }

@@ -92,6 +92,13 @@ final class KernelBacklog {
     private long measuredMark;
 
     private long stuckBytes;
+
+    /**
+     * The part of {@link #stuckBytes} that is an upload waiting for this process, for example for its disk. The client
+     * is not at fault, so these bytes count only against the overall budget.
+     */
+    private long localUploadBytes;
+
     private long stalledBytes;
     private int waitingResponses;
 
@@ -171,6 +178,7 @@ final class KernelBacklog {
         long readingStep = (long) waitingResponses * READING_BYTES;
         queued = false;
         stuckBytes = 0;
+        localUploadBytes = 0;
         stalledBytes = 0;
         waitingResponses = 0;
         applicationBytes = 0;
@@ -178,6 +186,9 @@ final class KernelBacklog {
             KernelSocket.Queues queues = KernelSocket.queues(client);
             if (add(client, queues, nowNanos)) {
                 stalledBytes += queues.sendBytes() + pipedBytes(client);
+            }
+            if (stuckBytes > 0 && holder.receivesUploadLocally()) {
+                localUploadBytes = queues.receiveBytes();
             }
         }
         // Measure the time since the client last made progress. Progress means reading at least readingStep bytes, or
@@ -290,11 +301,11 @@ final class KernelBacklog {
 
     /**
      * Returns the number of bytes that count against the client's normal memory limit. Data that is stuck in the
-     * proxy's sockets always counts. Once the client stops reading, an estimate for the applications' send buffers is
-     * added.
+     * proxy's sockets counts, except for {@link #localUploadBytes}. Once the client stops reading, an estimate for the
+     * applications' send buffers is added.
      */
     long shareBytes() {
-        return stuckBytes + (stopped ? applicationBytes : 0);
+        return stuckBytes - localUploadBytes + (stopped ? applicationBytes : 0);
     }
 
     /**

@@ -77,6 +77,11 @@ public interface Sweepable {
     /** Calls {@code action} for each endpoint connection that currently serves only this client connection. */
     default void forEachEndpoint(Consumer<Channel> action) {}
 
+    /** Returns whether this process itself is receiving an upload from the client, instead of forwarding it. */
+    default boolean receivesUploadLocally() {
+        return false;
+    }
+
     /**
      * Returns how many bytes were stuck in kernel buffers at the last sweep. This covers the client's socket and the
      * endpoint sockets that {@link #forEachEndpoint} visits.

@@ -17,8 +17,8 @@ import io.scrimplb.proxy.transport.TunnelException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
-import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -50,7 +50,7 @@ final class AgentConnection extends TunnelConnection {
     private final EventLoops loops;
     private final Loop loop;
     private final Function<TunnelTarget, Destination> destinations;
-    private final BooleanSupplier full;
+    private final Predicate<WireStream> full;
     private final Supplier<AgentFlows> flows;
     private final Runnable changed;
     private final long restMillis;
@@ -59,7 +59,7 @@ final class AgentConnection extends TunnelConnection {
 
     /**
      * @param destinations resolves a requested target to a local destination
-     * @param full tests whether this process has too many streams
+     * @param full tests whether this process has no room for a stream that has just been added
      * @param changed prompts the caller to check that the connection is still usable. Called on each timer tick, and
      *     when the load balancer announces its shutdown
      */
@@ -70,7 +70,7 @@ final class AgentConnection extends TunnelConnection {
             Supplier<AgentFlows> flows,
             StreamWindow.Budget budget,
             Function<TunnelTarget, Destination> destinations,
-            BooleanSupplier full,
+            Predicate<WireStream> full,
             Runnable changed) {
         super(channel, true, settingsOf(slot), PING_TICKS, budget);
         this.loops = loops;
@@ -120,15 +120,16 @@ final class AgentConnection extends TunnelConnection {
             return;
         }
         lastId = streamId;
-        add(streamId);
-        if (streams().size() > MAX_STREAMS || full.getAsBoolean()) {
-            refuse(streamId, TunnelConnectError.FULL);
-            return;
-        }
+        WireStream stream = add(streamId);
         TunnelTarget target = TunnelTarget.parse(String.valueOf(head.method()), String.valueOf(head.authority()))
                 .orElse(null);
         Destination to = target == null ? Destination.NONE : destinations.apply(target);
-        if (target != null && target.udp()) {
+        if (to instanceof Destination.Sockets sockets && !sockets.addresses().isEmpty()) {
+            stream.socket = loops.dialer().find(sockets.addresses().get(0)).orElse(null);
+        }
+        if (streams().size() > MAX_STREAMS || full.test(stream)) {
+            refuse(streamId, TunnelConnectError.FULL);
+        } else if (target != null && target.udp()) {
             relay(streamId, new AgentFlows.Key(target, head.getLong(DatagramFrames.FLOW_FIELD, 0)), to);
         } else if (to instanceof Destination.Sockets sockets) {
             connect(streamId, sockets.addresses(), TunnelConnectError.NOT_ANNOUNCED);

@@ -43,6 +43,9 @@ public final class TunnelAgent implements AutoCloseable {
      */
     private static final long STREAM_HEAP_BYTES = 2 * Footprint.SOCKET;
 
+    /** One Unix socket may use this many times as many streams as it leaves free for the other applications. */
+    private static final int SHARE_OF_FREE = 4;
+
     private final long maxStreams;
     private final EventLoops loops = EventLoops.single(SocketApi.NIO);
     private final Loop loop = loops.loops().get(0);
@@ -149,9 +152,17 @@ public final class TunnelAgent implements AutoCloseable {
         return connection;
     }
 
-    /** Returns whether the stream limit is exceeded. The count already includes the stream being opened. */
-    private boolean isOverfull() {
-        return streams() > maxStreams;
+    /** Returns whether a new stream, which is already counted, exceeds the limit or its socket's share of the limit. */
+    private boolean isOverfull(WireStream added) {
+        long free = maxStreams - streams();
+        if (added.socket == null || free > maxStreams / SHARE_OF_FREE) {
+            return free < 0;
+        }
+        long own = connections.stream()
+                .flatMap(connection -> connection.streams().values().stream())
+                .filter(stream -> stream.socket == added.socket)
+                .count();
+        return own > SHARE_OF_FREE * free;
     }
 
     private long streams() {

@@ -3,6 +3,7 @@ package io.scrimplb.proxy.tunnel;
 import io.netty.buffer.ByteBuf;
 import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Exception;
+import io.scrimplb.proxy.spec.LocalEndpoint;
 import io.scrimplb.proxy.transport.TunnelException;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -23,6 +24,10 @@ final class WireStream {
      */
     @Nullable
     TunnelStream owner;
+
+    /** On a backend, the Unix socket that this stream leads to; otherwise null. */
+    @Nullable
+    LocalEndpoint socket;
 
     /** Whether this stream is in the round-robin queue of the {@link TunnelWriter}. */
     boolean scheduled;

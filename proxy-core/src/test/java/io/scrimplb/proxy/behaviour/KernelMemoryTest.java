@@ -6,6 +6,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.netty.channel.epoll.Epoll;
 import io.scrimplb.proxy.ProxyOptions.Transport;
+import io.scrimplb.proxy.filter.Responder;
+import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.partners.AcceptingSocket;
 import io.scrimplb.proxy.partners.EndpointExchange;
 import io.scrimplb.proxy.partners.H2Client;
@@ -13,6 +15,7 @@ import io.scrimplb.proxy.partners.H2Frame;
 import io.scrimplb.proxy.partners.HttpEndpoint;
 import io.scrimplb.proxy.partners.QuicPeer;
 import io.scrimplb.proxy.partners.RawClient;
+import io.scrimplb.proxy.spec.UpstreamSpec;
 import io.scrimplb.proxy.transport.MemoryBudget;
 import io.scrimplb.proxy.transport.MemoryBudget.Area;
 import io.scrimplb.testing.Part;
@@ -390,6 +393,38 @@ class KernelMemoryTest {
         }
 
         await().until(() -> budget().evicted() > 0);
+    }
+
+    @Test
+    void uploadsThatWaitForAResponderMayExceedTheShare() throws IOException {
+        uploadTo(call -> {});
+
+        await().until(() ->
+                budget().used(Area.KERNEL) > MemoryBudget.CLIENT_SHARE_BYTES * 5 / 4 || budget().evicted() > 0);
+        assertThat(budget().evicted()).isZero();
+    }
+
+    @Test
+    void theShareCoversUploadsThatAResponderIgnores() throws IOException {
+        uploadTo(call -> call.sendHead(200, List.of(), LARGE));
+
+        await().until(() -> budget().evicted() > 0);
+    }
+
+    private void uploadTo(Responder responder) throws IOException {
+        CompletableFuture<Void> end = new CompletableFuture<>();
+        proxy.with((AutoCloseable) () -> end.complete(null));
+        Responder untilEnd = call -> {
+            responder.respond(call);
+            var unused = end.thenRunAsync(() -> call.reply(LocalReply.UPSTREAM_RESET), call);
+        };
+        proxy.start(
+                SpecBuilder.web().upstream(UpstreamSpec.local("app", untilEnd)).route("*", "/", "app"));
+        byte[] body = new byte[1 << 20];
+        for (int i = 0; i < 2 * MANY; i++) {
+            RawClient client = proxy.client().head("PUT / HTTP/1.1", "Host: a.test", "Content-Length: " + LARGE);
+            new Thread(() -> client.sendAsFarAsTaken(body), "upload").start();
+        }
     }
 
     @Test

@@ -21,6 +21,7 @@ import io.scrimplb.proxy.spec.BalancePolicy;
 import io.scrimplb.proxy.spec.ConnectionSpec;
 import io.scrimplb.proxy.spec.EndpointProtocol;
 import io.scrimplb.proxy.spec.EndpointTlsSpec;
+import io.scrimplb.proxy.spec.LocalEndpoint;
 import io.scrimplb.proxy.spec.ProxyProtocol;
 import io.scrimplb.proxy.spec.QueueSpec;
 import io.scrimplb.proxy.transport.Prober;
@@ -40,6 +41,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -309,6 +311,31 @@ final class TunnelTest {
 
         assertThat(endpoint.connections()).isEqualTo(2);
         assertThat(two.get(0).get("a.test", "/").text()).isEqualTo("home");
+    }
+
+    @Test
+    void aFloodedLocalEndpointLeavesStreamsToOtherApplications() throws Exception {
+        HttpEndpoint flooded = proxy.with(HttpEndpoint.named("flooded"));
+        HttpEndpoint other = proxy.with(HttpEndpoint.named("other"));
+        Optional<LocalEndpoint> local = Optional.of(() -> "unix:/flooded");
+        tunnel.startBackend(10, tunnel.port())
+                .loops()
+                .dialer()
+                .addLocalEndpoints(address -> address.equals(flooded.address()) ? local : Optional.empty());
+        tunnel.awaitOpen();
+        proxy.swap(SpecBuilder.bare()
+                .upstream("a", tunnel.announce(flooded.address()))
+                .queue(SpecBuilder.NO_WAITING)
+                .tcp("flooded", "a")
+                .upstream("b", tunnel.announce(other.address()))
+                .tcp("other", "b"));
+        Function<String, RawClient> connect = name -> proxy.with(RawClient.connect(proxy.address(name)));
+        for (int i = 0; i < 8; i++) {
+            assertThat(connect.apply("flooded").get("a.test", "/").text()).isEqualTo("flooded");
+        }
+
+        assertThat(connect.apply("flooded").closedWithin(PATIENCE)).isTrue();
+        assertThat(connect.apply("other").get("a.test", "/").text()).isEqualTo("other");
     }
 
     @Test

@@ -102,7 +102,7 @@ final class RestingConnectionTest {
         try (EventLoops loops = EventLoops.single(SocketApi.NIO)) {
             channel.freezeTime();
             var first = new AgentConnection(
-                    channel, 0, loops, () -> null, new StreamWindow.Budget(0), to -> null, () -> false, () -> {});
+                    channel, 0, loops, () -> null, new StreamWindow.Budget(0), to -> null, stream -> false, () -> {});
             channel.writeInbound(Http2CodecUtil.connectionPrefaceBuf());
             send(Http2FrameTypes.SETTINGS, 0, "");
             writesIn(10, true);

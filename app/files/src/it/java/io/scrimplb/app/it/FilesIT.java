@@ -22,6 +22,7 @@ import io.netty.channel.epoll.Epoll;
 import io.netty.channel.epoll.EpollIoHandler;
 import io.netty.channel.epoll.EpollSocketChannel;
 import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.routing.local.RawHttp;
 import io.scrimplb.app.routing.local.TestSite;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.ClusterSecret;
@@ -58,7 +59,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Directories and Unix sockets, on a backend and on a load balancer. */
 class FilesIT {
 
-    private static final int SLOW_DOWNLOADS = 1_000;
+    private static final int SLOW_DOWNLOADS = 1_100;
 
     @RegisterExtension
     final Rig rig = new Rig();
@@ -233,6 +234,59 @@ class FilesIT {
 
     @Test
     @Tag(Part.FLOODS)
+    void aFloodOnOneSiteOfABackendDoesNotAbortTheUploadsOfAnother() throws Exception {
+        String secret = ClusterSecret.generate().reveal();
+        site.balancer(
+                config -> {
+                    ObjectNode settings = config.put("cluster-secret", secret).putObject("load-balancer-config");
+                    settings.putObject("timeouts").put("client-idle", "10m");
+                    settings.putObject("limits").put("min-data-rate", 0);
+                },
+                Rig.operatorsJvm(Role.LOAD_BALANCER, OptionalLong.of(1L << 30)));
+        files.write("upload.php", "received");
+        String php = PhpFpm.start(rig, directory);
+        Path file = site.backendFile(config -> {
+            ArrayNode applications = config.put("cluster-secret", secret)
+                    .putObject("backend-config")
+                    .put("tunnel", "on")
+                    .putArray("applications");
+            for (String name : List.of("site", "flooded")) {
+                applications
+                        .addObject()
+                        .put("name", name)
+                        .put("domains", name + ".test")
+                        .put("listen-port", port)
+                        .putObject("files")
+                        .put("dir", files.root().toString())
+                        .put("php", php);
+            }
+        });
+        Scrimp backend = rig.scrimp("backend", "-c", file.toString())
+                .jvm(Rig.operatorsJvm(Role.BACKEND, OptionalLong.empty()))
+                .start();
+        Waiting.routed(port, "site.test", "home");
+        Waiting.routed(port, "flooded.test", "home");
+        RawHttp upload = rig.closing(new RawHttp(port));
+        upload.begin("POST /upload.php", "Content-Length: 60001");
+        upload.send("x".repeat(60_000));
+
+        String unfinished = "POST /upload.php HTTP/1.1\r\nHost: flooded.test\r\nContent-Length: 9\r\nPadding: "
+                + "x".repeat(7_000) + "\r\n\r\nx";
+        for (int i = 0; i < 1_000; i++) {
+            InetAddress from = InetAddress.getByName("127.0." + (1 + i / 250) + "." + (1 + i % 250));
+            rig.closing(new Socket("127.0.0.1", port, from, 0))
+                    .getOutputStream()
+                    .write(unfinished.getBytes(ISO_8859_1));
+        }
+        backend.awaitLog(line -> line.contains("the memory for connections is exhausted"), "the flood");
+
+        upload.send("x");
+        assertThat(upload.reply().body()).isEqualTo("received");
+        assertThat(ask(port, "GET /").body()).isEqualTo("home");
+    }
+
+    @Test
+    @Tag(Part.FLOODS)
     void aLoadBalancerServesItsOwnFilesToAThousandSlowClientsWithin128m() throws Exception {
         int size = 4 << 20;
         files.write("big.png", "x".repeat(size));
@@ -278,7 +332,7 @@ class FilesIT {
 
         Waiting.until(
                 "the budget has counted their sockets",
-                () -> StalledClientsIT.metric(balancer, "scrimp_memory_budget_used_ratio ") > 0.5);
+                () -> StalledClientsIT.metric(balancer, "scrimp_memory_budget_used_ratio ") > 0.75);
         for (Download download : downloads.subList(0, 10)) {
             download.channel.config().setAutoRead(true);
             Waiting.until("a download is complete", () -> download.bytes.get() > size);

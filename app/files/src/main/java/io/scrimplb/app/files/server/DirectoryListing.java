@@ -29,7 +29,8 @@ final class DirectoryListing implements Body {
     private final int count;
     private int next;
 
-    private DirectoryListing(Entry directory, DocumentRoot root, Resolver resolver, Site site, long client) throws IOException {
+    private DirectoryListing(Entry directory, DocumentRoot root, Resolver resolver, Site site, long client)
+            throws IOException {
         this.path = directory.path();
         this.root = root;
         this.resolver = resolver;
@@ -39,7 +40,8 @@ final class DirectoryListing implements Body {
         this.names = new NameQueue(sorted, site.temporary(), site.application(), client);
     }
 
-    static Response of(Entry directory, DocumentRoot root, Resolver resolver, Site site, long client) throws IOException {
+    static Response of(Entry directory, DocumentRoot root, Resolver resolver, Site site, long client)
+            throws IOException {
         DirectoryListing listing = new DirectoryListing(directory, root, resolver, site, client);
         ByteBuf start = listing.read();
         List<HttpHeader> headers = List.of(new HttpHeader("Content-Type", "text/html; charset=utf-8"));
@@ -50,28 +52,27 @@ final class DirectoryListing implements Body {
 
     @Override
     public ByteBuf read() throws IOException {
-try {
-return renderPiece();
-} catch (IOException | RuntimeException e) {
-close();
-throw e;
-}
-}
+        try {
+            return renderPiece();
+        } catch (IOException | RuntimeException e) {
+            close();
+            throw e;
+        }
+    }
 
-private ByteBuf renderPiece() throws IOException {
+    private ByteBuf renderPiece() throws IOException {
         StringBuilder html = new StringBuilder(next == 0 ? heading() : "");
         int end = html.length() + PIECE_CHARS;
         while (hasMore() && html.length() < end) {
             Optional<Entry> entry = find(root, path + names.remove());
-next++;
+            next++;
             if (entry.isPresent() && resolver.maySend(entry.get())) {
                 row(entry.get(), html);
             }
         }
         if (!hasMore()) {
-close();
-            html.append("</table>\n")
-                    .append(count > MAX_NAMES ? "<p>There are more files than can be listed.\n" : "");
+            close();
+            html.append("</table>\n").append(count > MAX_NAMES ? "<p>There are more files than can be listed.\n" : "");
         }
         return Response.text(html.toString());
     }
@@ -84,11 +85,11 @@ close();
     @Override
     public long heldBytes() {
         return names.heldBytes();
-}
+    }
 
-@Override
-public void close() {
-names.close();
+    @Override
+    public void close() {
+        names.close();
     }
 
     private String heading() {

@@ -1,6 +1,5 @@
 package io.scrimplb.app.files.server;
 
-import io.scrimplb.proxy.transport.ClientAddresses;
 import io.scrimplb.app.files.catalogue.FilesProblem;
 import io.scrimplb.app.files.disk.DiskQueue;
 import io.scrimplb.app.files.php.PhpScript;
@@ -12,6 +11,7 @@ import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.http.RequestPath;
 import io.scrimplb.proxy.spec.LocalContent;
 import io.scrimplb.proxy.telemetry.ErrorCause;
+import io.scrimplb.proxy.transport.ClientAddresses;
 import io.scrimplb.seed.io.IoErrorText;
 import java.io.Closeable;
 import java.io.EOFException;
@@ -165,9 +165,13 @@ final class FileRequest {
 
     private void list(DocumentRoot.Entry directory, DocumentRoot root, Resolver resolver) {
         if (reserve(ResponseLimits.Kind.LISTING)) {
-long client = ClientAddresses.clientKey(request.client());
+            long client = ClientAddresses.clientKey(request.client());
             DiskQueue.Ticket ticket = site.disk()
-                    .resume(call, () -> sending(DirectoryListing.of(directory, root, resolver, site, client)), Runnable::run, this::fail);
+                    .resume(
+                            call,
+                            () -> sending(DirectoryListing.of(directory, root, resolver, site, client)),
+                            Runnable::run,
+                            this::fail);
             call.onClose(ticket::cancel);
         } else {
             call.reply(TOO_MANY_DOWNLOADS);

@@ -47,7 +47,8 @@ public final class FileServers implements DirectoryServers {
         Site site = new Site(
                 application,
                 directory,
-                disk, temporary,
+                disk,
+                temporary,
                 new ApplicationProblem(application, held),
                 php,
                 limits,

@@ -33,7 +33,9 @@ final class NameQueue {
     private @Nullable DataInputStream stored;
 
     NameQueue(List<String> names, TemporaryFiles temporary, String application, long client) {
-        long bytes = names.stream().mapToLong(name -> NAME_OVERHEAD_BYTES + name.length()).sum();
+        long bytes = names.stream()
+                .mapToLong(name -> NAME_OVERHEAD_BYTES + name.length())
+                .sum();
         if (bytes > MAX_MEMORY_BYTES) {
             try {
                 file = temporary.create(application, client, TemporaryFiles.Purpose.OPTIONAL);

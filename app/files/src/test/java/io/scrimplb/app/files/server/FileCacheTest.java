@@ -1,6 +1,5 @@
 package io.scrimplb.app.files.server;
 
-import io.scrimplb.app.files.disk.TemporaryFiles;
 import static io.scrimplb.app.routing.local.RawHttp.ask;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -10,6 +9,7 @@ import io.netty.channel.epoll.Epoll;
 import io.scrimplb.app.core.config.AllowedDirs;
 import io.scrimplb.app.core.config.LocalTarget;
 import io.scrimplb.app.files.disk.DiskQueue;
+import io.scrimplb.app.files.disk.TemporaryFiles;
 import io.scrimplb.app.routing.local.RawHttp;
 import io.scrimplb.app.routing.local.TestSite;
 import io.scrimplb.app.routing.local.server.ApplicationProblem;
@@ -228,7 +228,8 @@ final class FileCacheTest {
         return new Site(
                 "site",
                 settings,
-                new DiskQueue("site"), new TemporaryFiles(Optional.empty()),
+                new DiskQueue("site"),
+                new TemporaryFiles(Optional.empty()),
                 new ApplicationProblem("site", () -> false),
                 Optional.empty(),
                 new ResponseLimits(),

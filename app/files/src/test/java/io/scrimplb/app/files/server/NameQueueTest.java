@@ -16,7 +16,8 @@ class NameQueueTest {
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void aLongListStaysInMemoryOnlyIfTheDiskIsFull(boolean full, @TempDir Path directory) throws IOException {
-        List<String> names = IntStream.range(0, 10_000).mapToObj(i -> "résumé " + i).toList();
+        List<String> names =
+                IntStream.range(0, 10_000).mapToObj(i -> "résumé " + i).toList();
         TemporaryFiles temporary = new TemporaryFiles(Optional.of(directory), full ? 500_000 : Long.MAX_VALUE);
 
         NameQueue queue = new NameQueue(names, temporary, "site", 1);
