@@ -122,7 +122,8 @@ class FilesIT {
         Waiting.routed(port, "site.test", "docs");
         Site.replace(apps.resolve("spa.scrimp.json"), spa.formatted(port, directory, socket));
         Waiting.until("the file is refused", () -> admin.status().toString().contains("allowed-dirs"));
-        assertThat(ask(port, "GET /outside.txt").body()).isEqualTo("docs");
+        assertThat(ask(port, "GET /outside.txt").status()).isEqualTo(404);
+        assertThat(ask(port, "GET /outside").body()).isEqualTo("docs");
 
         site.embeddedBackend(site.backendFile(config -> config.put("cluster-secret", secret)
                 .putObject("backend-config")
