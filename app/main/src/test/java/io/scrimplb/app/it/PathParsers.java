@@ -65,11 +65,23 @@ final class PathParsers {
             server.serve_forever()
             """;
 
-    /** Reports the script that runs, and the path that a front controller would route by. */
+    /**
+     * Reports the script that runs, and the paths that a front controller could route by. A framework removes the base
+     * path that it finds in SCRIPT_NAME. A simpler router removes only the prefix that its operator has configured.
+     */
     private static final String PHP = """
             <?php
-            $path = (string) parse_url($_SERVER['REQUEST_URI'], PHP_URL_PATH);
-            header('x-paths: ' . implode(',', array_map('bin2hex', [$_SERVER['SCRIPT_NAME'], $path, rawurldecode($path)])));
+            $script = substr($_SERVER['SCRIPT_FILENAME'], strlen($_SERVER['DOCUMENT_ROOT']));
+            $name = $_SERVER['SCRIPT_NAME'];
+            $configured = str_ends_with($_SERVER['SERVER_NAME'], '-mounted.test') ? '/m' : '';
+            $detected = str_ends_with($name, $script) ? substr($name, 0, -strlen($script)) : $configured;
+            $paths = [$script];
+            foreach ([$configured, $detected] as $base) {
+                $uri = $_SERVER['REQUEST_URI'];
+                $path = (string) parse_url(str_starts_with($uri, "$base/") ? substr($uri, strlen($base)) : $uri, PHP_URL_PATH);
+                array_push($paths, $path, rawurldecode($path));
+            }
+            header('x-paths: ' . implode(',', array_map('bin2hex', $paths)));
             """;
 
     /** The last one removes parameters first, as servlet containers do. */
