@@ -3,7 +3,6 @@ package io.scrimplb.proxy;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
-import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 
 import io.scrimplb.testing.PackageTable;
 import org.junit.jupiter.api.Test;
@@ -69,19 +68,6 @@ final class ProxyArchitectureTest {
     }
 
     @Test
-    void filtersUseNettyOnlyInTheCallOfAResponder() {
-        noClasses()
-                .that()
-                .resideInAPackage(ROOT + ".filter")
-                .and()
-                .doNotHaveFullyQualifiedName(ROOT + ".filter.Responder$Call")
-                .should()
-                .dependOnClassesThat()
-                .resideInAPackage("io.netty..")
-                .check(PACKAGES.classes());
-    }
-
-    @Test
     void valuesAndDecisionsDoNotUseNetty() {
         PACKAGES.checkUsers(
                 "io.netty..",
@@ -90,7 +76,6 @@ final class ProxyArchitectureTest {
                 "tls",
                 "upstream",
                 "http",
-                "filter",
                 "exchange",
                 "h1",
                 "h2",

@@ -3,6 +3,7 @@ package io.scrimplb.proxy.check;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.EventLoop;
+import io.scrimplb.proxy.exchange.LoopCall;
 import io.scrimplb.proxy.filter.RequestInfo;
 import io.scrimplb.proxy.filter.Responder;
 import io.scrimplb.proxy.http.EncodedHead;
@@ -14,7 +15,7 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /** Sends a health check to a responder in this process and discards the response body. Confined to one event loop. */
-final class HealthCall implements Responder.Call {
+final class HealthCall implements LoopCall {
     private final HealthRequest check;
     private final RequestInfo request;
     private final EventLoop loop;

@@ -187,7 +187,7 @@ public final class ResponderStream implements EndpointStream {
         if (endpoint == null) {
             request.drop();
         }
-        Responder.Call call = new ResponderCall();
+        LoopCall call = new ResponderCall();
         call.execute(() -> {
             if (exchange != null) {
                 responder.respond(call);
@@ -303,7 +303,7 @@ public final class ResponderStream implements EndpointStream {
     }
 
     /** The view of this stream that is passed to the responder. */
-    private final class ResponderCall implements Responder.Call {
+    private final class ResponderCall implements LoopCall {
         @Override
         public RequestInfo request() {
             return info;

@@ -1,12 +1,8 @@
 package io.scrimplb.proxy.filter;
 
-import io.netty.buffer.ByteBuf;
-import io.netty.channel.EventLoop;
-import io.scrimplb.proxy.http.EncodedHead;
 import io.scrimplb.proxy.http.HttpHeader;
 import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.spec.FilterSpec;
-import io.scrimplb.proxy.transport.SocketApi;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.Executor;
@@ -27,7 +23,7 @@ public interface Responder extends FilterSpec {
     /**
      * One request and its response.
      *
-     * <p>The methods {@link #request}, {@link #eventLoop}, {@link #socketApi} and {@link #execute} may be used from
+     * <p>The methods {@link #request} and {@link #execute} may be used from
      * anywhere. All other methods may be used only inside {@link #respond}, or inside a callback or task of this
      * object. Any other use throws {@link IllegalStateException}.
      *
@@ -38,15 +34,6 @@ public interface Responder extends FilterSpec {
     interface Call extends Executor {
         /** Returns the request, including the {@code X-Forwarded-*} headers and any changes made by filters. */
         RequestInfo request();
-
-        /**
-         * Returns the request's event loop, on which the responder may set timers and open channels. Their handlers
-         * must use {@link #execute} to access this call.
-         */
-        EventLoop eventLoop();
-
-        /** Returns the socket API that channels on the {@link #eventLoop} must use. */
-        SocketApi socketApi();
 
         /** Returns whether the response has been completed or aborted. */
         boolean isClosed();
@@ -74,12 +61,7 @@ public interface Responder extends FilterSpec {
          * @throws IllegalArgumentException if the status or headers would be invalid for a {@link LocalReply}
          * @throws IllegalStateException if the head has already been sent
          */
-        default void sendHead(int status, List<HttpHeader> headers, long contentLength) {
-            sendHead(new EncodedHead(status, headers, contentLength));
-        }
-
-        /** Starts a streamed response with a head that has been encoded in advance. */
-        void sendHead(EncodedHead head);
+        void sendHead(int status, List<HttpHeader> headers, long contentLength);
 
         /**
          * Sends a copy of the buffer's remaining bytes without changing its position. Write a few tens of KiB at a
@@ -89,9 +71,6 @@ public interface Responder extends FilterSpec {
          *     length
          */
         void write(ByteBuffer data);
-
-        /** Like {@link #write(ByteBuffer)}, but takes ownership of the buffer instead of copying it. */
-        void write(ByteBuf data);
 
         /**
          * Ends the body and closes the call.
@@ -114,9 +93,6 @@ public interface Responder extends FilterSpec {
          * memory budget.
          */
         void holdMemory(long bytes);
-
-        /** Like {@link #holdMemory}, but for direct buffers, which have a smaller budget of their own. */
-        void holdBuffers(long bytes);
 
         /**
          * Adds a callback that runs once when the call closes, whether by completion, failure, timeout or client

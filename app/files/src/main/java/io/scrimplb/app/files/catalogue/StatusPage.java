@@ -2,8 +2,8 @@ package io.scrimplb.app.files.catalogue;
 
 import io.netty.handler.codec.DateFormatter;
 import io.netty.handler.codec.http.HttpResponseStatus;
+import io.scrimplb.proxy.exchange.LoopCall;
 import io.scrimplb.proxy.filter.ErrorPagesFilter;
-import io.scrimplb.proxy.filter.Responder;
 import io.scrimplb.proxy.http.EncodedHead;
 import io.scrimplb.proxy.http.HttpHeader;
 import java.nio.ByteBuffer;
@@ -16,7 +16,7 @@ import java.util.List;
 public final class StatusPage {
     private StatusPage() {}
 
-    public static void send(Responder.Call call, int status, HttpHeader... additional) {
+    public static void send(LoopCall call, int status, HttpHeader... additional) {
         call.sendHead(head(status, additional));
         call.write(ByteBuffer.wrap(body(status)));
     }

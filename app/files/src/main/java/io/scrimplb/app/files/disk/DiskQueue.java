@@ -2,7 +2,7 @@ package io.scrimplb.app.files.disk;
 
 import io.netty.channel.Channel;
 import io.netty.util.ReferenceCountUtil;
-import io.scrimplb.proxy.filter.Responder;
+import io.scrimplb.proxy.exchange.LoopCall;
 import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.telemetry.ErrorCause;
 import io.scrimplb.proxy.transport.ClientAddresses;
@@ -120,7 +120,7 @@ public final class DiskQueue implements Executor {
      *
      * @param failed receives an {@link UnavailableException} if the work was never started
      */
-    public <T> Ticket submit(Responder.Call call, Callable<T> work, Consumer<T> done, Consumer<IOException> failed) {
+    public <T> Ticket submit(LoopCall call, Callable<T> work, Consumer<T> done, Consumer<IOException> failed) {
         return new Task<>(call, work, done, failed).enqueue(true);
     }
 
@@ -128,7 +128,7 @@ public final class DiskQueue implements Executor {
      * Like {@link #submit}, but also accepts the work if the queue is full, so that new requests cannot abort a
      * transfer in progress. The caller must limit the number of such transfers.
      */
-    public <T> Ticket resume(Responder.Call call, Callable<T> work, Consumer<T> done, Consumer<IOException> failed) {
+    public <T> Ticket resume(LoopCall call, Callable<T> work, Consumer<T> done, Consumer<IOException> failed) {
         return new Task<>(call, work, done, failed).enqueue(false);
     }
 
@@ -241,7 +241,7 @@ public final class DiskQueue implements Executor {
     }
 
     private final class Task<T> implements Runnable, Ticket {
-        private final Responder.Call call;
+        private final LoopCall call;
         private final long client;
         private final Callable<T> work;
         private final Consumer<T> done;
@@ -249,7 +249,7 @@ public final class DiskQueue implements Executor {
         private final Future<?> timer;
         private boolean holdsSlot;
 
-        Task(Responder.Call call, Callable<T> work, Consumer<T> done, Consumer<IOException> failed) {
+        Task(LoopCall call, Callable<T> work, Consumer<T> done, Consumer<IOException> failed) {
             this.call = call;
             this.client = ClientAddresses.clientKey(call.request().client());
             this.work = work;

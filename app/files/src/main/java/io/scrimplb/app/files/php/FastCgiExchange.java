@@ -4,7 +4,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
-import io.scrimplb.proxy.filter.Responder;
+import io.scrimplb.proxy.exchange.LoopCall;
 import io.scrimplb.proxy.transport.Footprint;
 import io.scrimplb.seed.io.IoErrorText;
 import java.io.IOException;
@@ -28,7 +28,7 @@ final class FastCgiExchange extends ChannelInboundHandlerAdapter {
     private static final int STDERR = 7;
 
     private final PhpServer php;
-    private final Responder.Call call;
+    private final LoopCall call;
     private final Spool requestBody;
     private final ScriptResponse response;
     private final ByteBuffer header = ByteBuffer.allocate(FastCgiRecords.HEADER_BYTES);
@@ -46,7 +46,7 @@ final class FastCgiExchange extends ChannelInboundHandlerAdapter {
     private int paddingLeft;
 
     /** @param requestBody the complete body, which this object closes */
-    FastCgiExchange(PhpServer php, Responder.Call call, Spool requestBody, InternalRedirect redirect) {
+    FastCgiExchange(PhpServer php, LoopCall call, Spool requestBody, InternalRedirect redirect) {
         this.php = php;
         this.call = call;
         this.requestBody = requestBody;

@@ -18,8 +18,8 @@ import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.app.routing.local.server.ApplicationProblem;
 import io.scrimplb.app.routing.local.server.UnixSockets;
+import io.scrimplb.proxy.exchange.LoopCall;
 import io.scrimplb.proxy.filter.RequestInfo;
-import io.scrimplb.proxy.filter.Responder;
 import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.http.ScriptContext;
 import io.scrimplb.proxy.transport.SocketApi;
@@ -92,7 +92,7 @@ public final class PhpServer {
     }
 
     /** Answers a call by running a script. Must be called from a callback or task of the call. */
-    public void run(Responder.Call call, PhpScript script, InternalRedirect redirect) {
+    public void run(LoopCall call, PhpScript script, InternalRedirect redirect) {
         RequestInfo request = call.request();
         ScriptContext context =
                 ScriptContext.parse(request.header(ScriptContext.HEADER).orElse(""));
@@ -123,11 +123,11 @@ public final class PhpServer {
         return demand;
     }
 
-    Spool newSpool(Responder.Call call, TemporaryFiles.Purpose purpose) {
+    Spool newSpool(LoopCall call, TemporaryFiles.Purpose purpose) {
         return new Spool(call, temporary, application, purpose);
     }
 
-    void refuseLargeBody(Responder.Call call) {
+    void refuseLargeBody(LoopCall call) {
         log("refused a request body of more than " + (DEFAULT_BODY_BYTES >> 20) + " MiB; set body-bytes to allow it");
         call.reply(LocalReply.BODY_TOO_LARGE);
     }
@@ -142,11 +142,11 @@ public final class PhpServer {
      *
      * @param connected receives the channel, which is not reading yet, unless the call has closed
      */
-    void connect(Responder.Call call, Consumer<Channel> connected) {
+    void connect(LoopCall call, Consumer<Channel> connected) {
         connect(call, connected, 0);
     }
 
-    private void connect(Responder.Call call, Consumer<Channel> connected, int retries) {
+    private void connect(LoopCall call, Consumer<Channel> connected, int retries) {
         if (call.isClosed()) {
             return;
         }
@@ -178,7 +178,7 @@ public final class PhpServer {
         call.onClose(ticket::cancel);
     }
 
-    private static Bootstrap bootstrap(Responder.Call call, ChannelFactory<Channel> channel) {
+    private static Bootstrap bootstrap(LoopCall call, ChannelFactory<Channel> channel) {
         return new Bootstrap()
                 .group(call.eventLoop())
                 .channelFactory(channel)
@@ -190,7 +190,7 @@ public final class PhpServer {
                 .handler(new ChannelInboundHandlerAdapter());
     }
 
-    private void opened(Responder.Call call, ChannelFuture result, Consumer<Channel> connected) {
+    private void opened(LoopCall call, ChannelFuture result, Consumer<Channel> connected) {
         if (!result.isSuccess()) {
             unreachable(result.cause());
             call.execute(() -> StatusPage.send(call, 502));

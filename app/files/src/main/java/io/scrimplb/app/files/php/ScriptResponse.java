@@ -4,7 +4,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.util.concurrent.Promise;
 import io.scrimplb.app.files.catalogue.StatusPage;
 import io.scrimplb.app.files.disk.TemporaryFiles;
-import io.scrimplb.proxy.filter.Responder;
+import io.scrimplb.proxy.exchange.LoopCall;
 import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.seed.io.IoErrorText;
 import java.io.IOException;
@@ -32,7 +32,7 @@ final class ScriptResponse {
     }
 
     private final PhpServer php;
-    private final Responder.Call call;
+    private final LoopCall call;
     private final InternalRedirect redirect;
     private final Spool body;
     private final Runnable progress;
@@ -48,7 +48,7 @@ final class ScriptResponse {
     private @Nullable Future<?> blockedTimer;
 
     /** @param progress runs as a task of the call when {@link #deliver} should be called again */
-    ScriptResponse(PhpServer php, Responder.Call call, InternalRedirect redirect, Runnable progress) {
+    ScriptResponse(PhpServer php, LoopCall call, InternalRedirect redirect, Runnable progress) {
         this.php = php;
         this.call = call;
         this.redirect = redirect;

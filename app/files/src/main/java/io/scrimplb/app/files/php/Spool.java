@@ -3,7 +3,7 @@ package io.scrimplb.app.files.php;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.scrimplb.app.files.disk.TemporaryFiles;
-import io.scrimplb.proxy.filter.Responder;
+import io.scrimplb.proxy.exchange.LoopCall;
 import io.scrimplb.proxy.transport.ClientAddresses;
 import io.scrimplb.proxy.transport.TightAllocator;
 import java.io.EOFException;
@@ -32,7 +32,7 @@ final class Spool {
     /** Replaces both sizes while memory is scarce, so that many transfers become slower instead of being aborted. */
     static final int SCARCE_BYTES = 8 * 1024;
 
-    private final Responder.Call call;
+    private final LoopCall call;
     private final TemporaryFiles temporary;
     private final String application;
     private final TemporaryFiles.Purpose purpose;
@@ -60,7 +60,7 @@ final class Spool {
     private @Nullable IOException readFailure;
     private boolean closed;
 
-    Spool(Responder.Call call, TemporaryFiles temporary, String application, TemporaryFiles.Purpose purpose) {
+    Spool(LoopCall call, TemporaryFiles temporary, String application, TemporaryFiles.Purpose purpose) {
         this.call = call;
         this.temporary = temporary;
         this.application = application;

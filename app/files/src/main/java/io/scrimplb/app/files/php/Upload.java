@@ -2,7 +2,7 @@ package io.scrimplb.app.files.php;
 
 import io.scrimplb.app.files.catalogue.StatusPage;
 import io.scrimplb.app.files.disk.DiskQueue;
-import io.scrimplb.proxy.filter.Responder;
+import io.scrimplb.proxy.exchange.LoopCall;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.function.LongConsumer;
@@ -13,7 +13,7 @@ import java.util.function.LongConsumer;
  */
 final class Upload {
     private final PhpServer php;
-    private final Responder.Call call;
+    private final LoopCall call;
     private final Spool body;
     private final long maxBytes;
     private final LongConsumer completed;
@@ -22,7 +22,7 @@ final class Upload {
     private boolean complete;
 
     /** @param completed receives the length of the body, and becomes responsible for closing the spool */
-    Upload(PhpServer php, Responder.Call call, Spool body, long maxBytes, LongConsumer completed) {
+    Upload(PhpServer php, LoopCall call, Spool body, long maxBytes, LongConsumer completed) {
         this.php = php;
         this.call = call;
         this.body = body;

@@ -2,7 +2,7 @@ package io.scrimplb.app.files.php;
 
 import io.netty.channel.EventLoop;
 import io.netty.util.concurrent.Promise;
-import io.scrimplb.proxy.filter.Responder;
+import io.scrimplb.proxy.exchange.LoopCall;
 import io.scrimplb.proxy.http.LocalReply;
 import java.time.Duration;
 import java.util.concurrent.Future;
@@ -44,7 +44,7 @@ public final class WorkerDemand {
     }
 
     /** Aborts a call once its worker is needed elsewhere, unless the returned timer is cancelled first. */
-    Future<?> abortWhenNeeded(Responder.Call call) {
+    Future<?> abortWhenNeeded(LoopCall call) {
         Runnable check = () -> {
             if (waiting.get() > 0) {
                 call.execute(() -> call.reply(LocalReply.CLIENT_TIMEOUT));

@@ -2,7 +2,7 @@ package io.scrimplb.app.files.server;
 
 import io.netty.buffer.ByteBuf;
 import io.scrimplb.app.files.disk.DiskQueue;
-import io.scrimplb.proxy.filter.Responder;
+import io.scrimplb.proxy.exchange.LoopCall;
 import io.scrimplb.proxy.http.LocalReply;
 import java.io.IOException;
 import java.util.function.Consumer;
@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * occupies no thread and at most one piece of memory. Confined to the call's event loop.
  */
 final class Download {
-    private final Responder.Call call;
+    private final LoopCall call;
     private final Body body;
     private final DiskQueue disk;
     private final Consumer<IOException> failed;
@@ -22,7 +22,7 @@ final class Download {
     private DiskQueue.@Nullable Ticket reading;
 
     /** @param failed notified of a read error before the response is aborted */
-    Download(Responder.Call call, Body body, DiskQueue disk, Consumer<IOException> failed) {
+    Download(LoopCall call, Body body, DiskQueue disk, Consumer<IOException> failed) {
         this.call = call;
         this.body = body;
         this.disk = disk;

@@ -4,8 +4,8 @@ import io.scrimplb.app.files.catalogue.FilesProblem;
 import io.scrimplb.app.files.disk.DiskQueue;
 import io.scrimplb.app.files.php.PhpScript;
 import io.scrimplb.app.model.problem.QuotedText;
+import io.scrimplb.proxy.exchange.LoopCall;
 import io.scrimplb.proxy.filter.RequestInfo;
-import io.scrimplb.proxy.filter.Responder;
 import io.scrimplb.proxy.http.HttpHeader;
 import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.http.RequestPath;
@@ -32,7 +32,7 @@ final class FileRequest {
             new LocalReply(503, ErrorCause.OVERLOADED, "too many downloads are in progress", 5);
 
     private final Site site;
-    private final Responder.Call call;
+    private final LoopCall call;
     private final RequestInfo request;
 
     /** Whether the response may have several ranges. If not, a request for several ranges gets the whole file. */
@@ -43,7 +43,7 @@ final class FileRequest {
         Runnable run(DocumentRoot root, Resolver resolver) throws IOException;
     }
 
-    FileRequest(Site site, Responder.Call call) {
+    FileRequest(Site site, LoopCall call) {
         this.site = site;
         this.call = call;
         this.request = call.request();

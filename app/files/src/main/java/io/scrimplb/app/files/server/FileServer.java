@@ -7,6 +7,7 @@ import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.local.DirectoryServer;
 import io.scrimplb.app.routing.local.server.ApplicationProblem;
 import io.scrimplb.app.routing.local.server.HiddenHomes;
+import io.scrimplb.proxy.exchange.LoopCall;
 import io.scrimplb.proxy.filter.RequestInfo;
 import io.scrimplb.proxy.http.RequestPath;
 import io.scrimplb.seed.io.IoErrorText;
@@ -28,7 +29,8 @@ final class FileServer implements DirectoryServer {
     }
 
     @Override
-    public void respond(Call call) {
+    public void respond(Call given) {
+        LoopCall call = (LoopCall) given;
         RequestInfo request = call.request();
         boolean reads = request.method().equals("GET") || request.method().equals("HEAD");
         FileCache.Lookup lookup = reads ? cache.lookUp(site, request) : null;

@@ -4,7 +4,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.handler.codec.DateFormatter;
 import io.scrimplb.app.files.catalogue.StatusPage;
-import io.scrimplb.proxy.filter.Responder;
+import io.scrimplb.proxy.exchange.LoopCall;
 import io.scrimplb.proxy.http.EncodedHead;
 import io.scrimplb.proxy.http.HttpHeader;
 import java.nio.charset.StandardCharsets;
@@ -49,7 +49,7 @@ record Response(EncodedHead head, ByteBuf start, @Nullable Body rest) {
     }
 
     /** Sends the head and the beginning of the body. */
-    void begin(Responder.Call call) {
+    void begin(LoopCall call) {
         try {
             call.sendHead(head);
         } catch (RuntimeException | Error e) {

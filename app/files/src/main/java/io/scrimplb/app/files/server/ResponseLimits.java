@@ -1,7 +1,7 @@
 package io.scrimplb.app.files.server;
 
 import io.scrimplb.app.files.disk.Quota;
-import io.scrimplb.proxy.filter.Responder;
+import io.scrimplb.proxy.exchange.LoopCall;
 import io.scrimplb.proxy.transport.ClientAddresses;
 import io.scrimplb.proxy.transport.FileLimit;
 import java.util.Map;
@@ -30,7 +30,7 @@ final class ResponseLimits {
     private final Map<Kind, Quota> quotas = new ConcurrentHashMap<>();
 
     /** Counts a response until its call closes. Returns false if there is no room, or if the call has already closed. */
-    boolean reserve(Kind kind, String application, Responder.Call call) {
+    boolean reserve(Kind kind, String application, LoopCall call) {
         Quota quota = quotas.computeIfAbsent(kind, key -> new Quota());
         long client = ClientAddresses.clientKey(call.request().client());
         if (call.isClosed() || !quota.take(application, client, 1, kind.capacity)) {

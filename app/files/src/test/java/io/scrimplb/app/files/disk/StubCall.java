@@ -1,8 +1,8 @@
 package io.scrimplb.app.files.disk;
 
 import io.netty.channel.embedded.EmbeddedChannel;
+import io.scrimplb.proxy.exchange.LoopCall;
 import io.scrimplb.proxy.filter.RequestInfo;
-import io.scrimplb.proxy.filter.Responder;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.net.InetAddress;
@@ -13,7 +13,7 @@ import java.util.concurrent.Executor;
 /** A call from a given client, whose tasks run immediately and whose timers never fire. */
 public final class StubCall {
     private final List<Runnable> cleanups = new ArrayList<>();
-    private final Responder.Call call;
+    private final LoopCall call;
 
     public StubCall(String client) throws IOException {
         this(client, Runnable::run);
@@ -22,9 +22,9 @@ public final class StubCall {
     /** Creates a call whose tasks are passed to {@code loop} instead. */
     public StubCall(String client, Executor loop) throws IOException {
         var request = new RequestInfo("GET", "site.test", "/", "/", List.of(), InetAddress.getByName(client), false);
-        call = (Responder.Call) Proxy.newProxyInstance(
+        call = (LoopCall) Proxy.newProxyInstance(
                 getClass().getClassLoader(),
-                new Class<?>[] {Responder.Call.class},
+                new Class<?>[] {LoopCall.class},
                 (proxy, method, arguments) -> switch (method.getName()) {
                     case "request" -> request;
                     case "eventLoop" -> new EmbeddedChannel().eventLoop();
@@ -38,7 +38,7 @@ public final class StubCall {
                 });
     }
 
-    public Responder.Call call() {
+    public LoopCall call() {
         return call;
     }
 

@@ -13,6 +13,7 @@ import io.scrimplb.app.routing.local.RawHttp;
 import io.scrimplb.app.routing.local.RawHttp.Reply;
 import io.scrimplb.proxy.ProxyOptions;
 import io.scrimplb.proxy.ProxyServer;
+import io.scrimplb.proxy.exchange.LoopCall;
 import io.scrimplb.proxy.filter.Responder;
 import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.spec.FilterSpec;
@@ -67,7 +68,8 @@ final class PhpServerTest {
                 new DiskQueue("site"),
                 temporary,
                 new WorkerDemand(maxBlocked));
-        Responder responder = call -> {
+        Responder responder = given -> {
+            LoopCall call = (LoopCall) given;
             String name = call.request().path().startsWith("/blog/") ? "/blog/index.php" : "/index.php";
             server.run(
                     call,

@@ -1,0 +1,42 @@
+package io.scrimplb.proxy.exchange;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.EventLoop;
+import io.scrimplb.proxy.filter.Responder;
+import io.scrimplb.proxy.http.EncodedHead;
+import io.scrimplb.proxy.http.HttpHeader;
+import io.scrimplb.proxy.transport.SocketApi;
+import java.nio.ByteBuffer;
+import java.util.List;
+
+/**
+ * Gives a responder access to Netty's buffers and to the request's event loop. Every call that the proxy creates
+ * implements this interface. It is not part of the embedding API, which exposes no Netty types.
+ *
+ * <p>{@link #eventLoop} and {@link #socketApi} may be called from any thread. The other methods follow the threading
+ * rules of {@link Responder.Call}.
+ */
+public interface LoopCall extends Responder.Call {
+    /**
+     * Returns the request's event loop, on which the responder may set timers and open channels. Their handlers
+     * must use {@link #execute} to access this call.
+     */
+    EventLoop eventLoop();
+
+    /** Returns the socket API that channels on the {@link #eventLoop} must use. */
+    SocketApi socketApi();
+
+    /** Starts a streamed response with a head that has been encoded in advance. */
+    void sendHead(EncodedHead head);
+
+    /** Like {@link #write(ByteBuffer)}, but takes ownership of the buffer instead of copying it. */
+    void write(ByteBuf data);
+
+    /** Like {@link #holdMemory}, but for direct buffers, which have a smaller budget of their own. */
+    void holdBuffers(long bytes);
+
+    @Override
+    default void sendHead(int status, List<HttpHeader> headers, long contentLength) {
+        sendHead(new EncodedHead(status, headers, contentLength));
+    }
+}
