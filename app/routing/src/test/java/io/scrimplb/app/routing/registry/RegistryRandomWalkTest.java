@@ -14,14 +14,17 @@ import io.scrimplb.proxy.spec.TcpListenerSpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;
 import io.scrimplb.testing.TestSize;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -57,6 +60,7 @@ class RegistryRandomWalkTest {
         TestCluster cluster = new TestCluster();
         List<String> present = new ArrayList<>();
         Map<String, String> owners = new HashMap<>();
+        Absences absences = new Absences();
         int born = 0;
         for (int step = 0; step < STEPS; step++) {
             String context = "seed " + seed + " step " + step;
@@ -75,7 +79,10 @@ class RegistryRandomWalkTest {
                 }
                 case 3, 4, 5 -> {
                     if (!present.isEmpty()) {
-                        cluster.announce(present.get(random.nextInt(present.size())), applications(random));
+                        String name = present.get(random.nextInt(present.size()));
+                        Application[] applications = applications(random);
+                        absences.announcements.put(name, applications);
+                        cluster.announce(name, applications);
                     }
                 }
                 case 6 -> {
@@ -92,7 +99,8 @@ class RegistryRandomWalkTest {
             if (observe) {
                 ProxySpec spec = cluster.registry.spec();
                 checkSpec(spec, context);
-                checkOwners(cluster, spec, owners, context);
+                checkOwners(cluster, spec, owners, absences, context);
+                absences.update(cluster, spec);
                 assertThat(cluster.registry.spec()).as(context).isSameAs(spec);
                 assertThat(cluster.registry.status().members()).as(context).hasSizeLessThan(100);
             }
@@ -152,8 +160,12 @@ class RegistryRandomWalkTest {
         }
     }
 
-    /** An application with live endpoints keeps a route while it claims it and the port stays HTTP. */
-    private static void checkOwners(TestCluster cluster, ProxySpec spec, Map<String, String> owners, String context) {
+    /**
+     * An application with live endpoints keeps a route while it claims it and the port stays HTTP. It yields only to
+     * an application that returns within ten minutes, and only if it was already waiting when that application left.
+     */
+    private static void checkOwners(
+            TestCluster cluster, ProxySpec spec, Map<String, String> owners, Absences absences, String context) {
         Map<String, Set<Route>> stillClaimed = new HashMap<>();
         Set<String> inSight = cluster.registry.status().members().stream()
                 .filter(member -> member.condition() != MemberStatus.Condition.AWAY)
@@ -170,7 +182,10 @@ class RegistryRandomWalkTest {
                 .collect(Collectors.toSet());
         owners.forEach((place, owner) -> {
             String holder = now.get(place);
-            if (holder != null && !holder.equals(owner) && stillClaimed.containsKey(owner)) {
+            if (holder != null
+                    && !holder.equals(owner)
+                    && stillClaimed.containsKey(owner)
+                    && !absences.mayResume(holder, owner, place, cluster.clock.instant())) {
                 // Otherwise the loss would have been reported.
                 assertThat(cluster.problems())
                         .as(context + ": " + owner + " lost " + place)
@@ -184,6 +199,54 @@ class RegistryRandomWalkTest {
         spec.routes().stream()
                 .filter(route -> stillClaimed.containsKey(route.upstream()))
                 .forEach(route -> places(route).forEach(place -> owners.put(place, route.upstream())));
+    }
+
+    /** Derives from the announcements and the published endpoints when each claim lost its last endpoint. */
+    private static final class Absences {
+        private record Claim(String application, String place) {}
+
+        /** @param waiting the claims that already existed at that time, and did not have the route */
+        private record Absence(Instant since, Set<Claim> waiting) {}
+
+        private final Map<String, Application[]> announcements = new HashMap<>();
+        private final Map<Claim, Absence> absent = new HashMap<>();
+        private Set<Claim> live = Set.of();
+        private Set<Claim> waiting = Set.of();
+
+        void update(TestCluster cluster, ProxySpec spec) {
+            live.forEach(claim -> absent.put(claim, new Absence(cluster.clock.instant(), waiting)));
+            live = new HashSet<>();
+            for (var status : cluster.registry.status().applications()) {
+                status.endpoints().stream()
+                        .flatMap(endpoint ->
+                                Stream.of(announcements.get(endpoint.member().replaceAll("-.*", ""))))
+                        .filter(application -> application.name().equals(status.name()))
+                        .filter(application -> application.protocol() == ApplicationProtocol.HTTP)
+                        .forEach(this::addClaims);
+            }
+            absent.keySet().removeAll(live);
+            waiting = new HashSet<>(live);
+            waiting.addAll(absent.keySet());
+            for (RouteSpec route : spec.routes()) {
+                places(route).forEach(place -> waiting.remove(new Claim(route.upstream(), place)));
+            }
+        }
+
+        private void addClaims(Application application) {
+            int port = Objects.requireNonNullElse(application.listenPort(), TestCluster.DEFAULT_PORT);
+            for (String host : application.domains().isEmpty() ? List.of("*") : application.domains()) {
+                for (String path : application.paths()) {
+                    live.add(new Claim(application.name(), ":" + port + " " + host + path.replace("/b/", "/b")));
+                }
+            }
+        }
+
+        boolean mayResume(String application, String standIn, String place, Instant now) {
+            Absence absence = absent.get(new Claim(application, place));
+            return absence != null
+                    && absence.waiting().contains(new Claim(standIn, place))
+                    && !now.isAfter(absence.since().plus(Duration.ofMinutes(10)));
+        }
     }
 
     private static List<String> places(RouteSpec route) {
