@@ -309,7 +309,10 @@ public final class ProxyEngine implements ProxyServer {
         return compiled.rates();
     }
 
-    /** Adds a source of endpoints that are reached without TCP. Call it before any of them is used. */
+    /**
+     * Registers a lookup for directories and Unix sockets, which are reached without TCP. Call this before using those
+     * endpoints.
+     */
     public void addLocalEndpoints(LocalEndpoint.Finder finder) {
         loops.dialer().addLocalEndpoints(finder);
     }

@@ -121,7 +121,8 @@ final class UpstreamCompiler {
         int levelsBelow = 0;
         for (EndpointSpec spec : specs) {
             EndpointKey key = new EndpointKey(name, spec.address(), spec.member());
-            // An application that merely names the address of a directory or socket must not reach it.
+            // Look up the address only if the endpoint is declared as a directory or socket. Otherwise, an application
+            // could reach someone else's files by announcing their address.
             LocalEndpoint own =
                     spec.content().isPresent() ? local.find(spec.address()).orElse(null) : null;
             Endpoint old = known.get(key);

@@ -84,7 +84,10 @@ public interface ClientStream {
         cut(false);
     }
 
-    /** Passes on the allowance of the response that is about to start, for timers that run outside the exchange. */
+    /**
+     * Tells the stream how long the client may pause the upcoming response. The stream and its connection need this for
+     * their own timeouts.
+     */
     default void allowPause(PauseAllowance allowance) {}
 
     /** Sends an interim response (1xx) other than 101. Only called for clients that understand them. */

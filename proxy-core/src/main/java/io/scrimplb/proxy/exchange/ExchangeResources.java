@@ -52,7 +52,7 @@ public final class ExchangeResources {
         return requestHead;
     }
 
-    /** Returns the shared parser for the head that a responder receives. */
+    /** Returns the shared object for parsing a request head before it is passed to a responder. */
     RequestHead outgoingHead() {
         return outgoingHead;
     }

@@ -18,8 +18,8 @@ import java.util.List;
  */
 public interface LoopCall extends Responder.Call {
     /**
-     * Returns the request's event loop, on which the responder may set timers and open channels. Their handlers
-     * must use {@link #execute} to access this call.
+     * Returns the request's event loop, on which the responder may set timers and open channels. Timer tasks and
+     * channel handlers must use {@link #execute} to access this call.
      */
     EventLoop eventLoop();
 
@@ -32,7 +32,10 @@ public interface LoopCall extends Responder.Call {
     /** Like {@link #write(ByteBuffer)}, but takes ownership of the buffer instead of copying it. */
     void write(ByteBuf data);
 
-    /** Like {@link #holdMemory}, but for direct buffers, which have a smaller budget of their own. */
+    /**
+     * Reports how many bytes of direct buffers the responder holds. Direct buffers have a smaller budget than the heap,
+     * whose usage is reported with {@link #holdMemory}.
+     */
     void holdBuffers(long bytes);
 
     @Override

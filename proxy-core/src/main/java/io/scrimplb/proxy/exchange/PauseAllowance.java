@@ -13,10 +13,15 @@ import java.net.InetAddress;
  * the client may pause when only the buffered end of the response is left. Confined to the connection's event loop.
  */
 public final class PauseAllowance {
-    /** A response that is known to be smaller than this fits into any client's buffers, and gets no allowance. */
+    /**
+     * The minimum response size for pausing beyond the idle timeout. A smaller response fits into any client's buffers.
+     */
     static final int MIN_RESPONSE_BYTES = 16 * 1024;
 
-    /** A client that has accepted less than this never opened its flow-control window, so it is not downloading. */
+    /**
+     * How much of a response a client must accept before it may pause. A client that accepts less has never really
+     * opened its flow-control window.
+     */
     private static final int MIN_TAKEN_BYTES = 1024;
 
     private final ExchangeResources resources;
@@ -25,7 +30,10 @@ public final class PauseAllowance {
     private final InetAddress client;
     private final long limitNanos;
 
-    /** The sweep in which {@link #admitted} was decided. Several timers may ask, but the download counts only once. */
+    /**
+     * The number of the sweep (periodic timeout check) that last updated {@link #admitted}. It keeps a download from
+     * being counted twice in one sweep.
+     */
     private long decidedSweep = -1;
 
     private boolean admitted;
@@ -44,12 +52,18 @@ public final class PauseAllowance {
         this.limitNanos = limitNanos;
     }
 
-    /** Like {@link #permits(long)}, but also requires that the client has accepted the start of the response. */
+    /**
+     * Returns whether the client may keep the download paused. Always false if the client has not accepted the start of
+     * the response.
+     */
     public boolean permits(long pausedNanos, long takenBytes) {
         return takenBytes >= MIN_TAKEN_BYTES && permits(pausedNanos);
     }
 
-    /** Returns whether the pause may continue. Call this at every sweep once the idle timeout has expired. */
+    /**
+     * Returns whether the client may keep the download paused. Once the idle timeout has expired, call this at every
+     * periodic timeout check.
+     */
     public boolean permits(long pausedNanos) {
         if (pausedNanos > limitNanos || resources.context().drains(listener)) {
             return false;

@@ -52,10 +52,10 @@ public final class ResponderStream implements EndpointStream {
     private final SocketApi socketApi;
     private final Responder responder;
 
-    /** The endpoint that the responder stands for, or null if a filter or a listener has chosen the responder. */
+    /** The endpoint that the responder implements, or null if the responder belongs to a filter or listener. */
     private final @Nullable Endpoint endpoint;
 
-    /** Removes the chunked encoding of a body that was prepared for an HTTP/1.1 endpoint; otherwise null. */
+    /** Decodes a request body that was chunked for an HTTP/1.1 endpoint. Null if the body needs no decoding. */
     private @Nullable MessageBody chunks;
 
     private final RequestInfo info;
@@ -279,7 +279,10 @@ public final class ResponderStream implements EndpointStream {
         settle();
     }
 
-    /** Always returns true unless the responder is an endpoint, because there is nowhere else to retry the request. */
+    /**
+     * For an endpoint, returns whether the response head has been sent. For any other responder, returns true, because
+     * the request cannot be retried elsewhere.
+     */
     @Override
     public boolean answering() {
         return endpoint == null || headSent;

@@ -77,7 +77,7 @@ public abstract class ParsedRequest implements FilteredRequest {
     /** Makes the client use a new connection for future requests. Requests in progress are completed. */
     public void retireConnection() {}
 
-    /** Records whom a filter has authenticated, so that scripts can be told. */
+    /** Records the user that a filter has authenticated, so that the name can be passed to scripts. */
     public void setUser(String scheme, String name) {}
 
     /** Asks for compression of the response, or forbids it. */

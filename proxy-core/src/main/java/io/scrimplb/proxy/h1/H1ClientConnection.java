@@ -80,7 +80,10 @@ public final class H1ClientConnection extends SweepableHandler {
     private @Nullable Exchange exchange;
     private Phase phase = Phase.HEAD;
 
-    /** The allowance of the latest download, whose end may still be buffered. */
+    /**
+     * Decides how long the client may pause the latest download. Kept after the response ends, because its last bytes
+     * may still be buffered.
+     */
     private @Nullable PauseAllowance pause;
 
     /**
@@ -424,7 +427,10 @@ public final class H1ClientConnection extends SweepableHandler {
         pause = allowance;
     }
 
-    /** Returns whether the idle timeout has expired, unless the client has merely paused a download. */
+    /**
+     * Returns whether the connection has been idle for too long. A paused download may be allowed to exceed the idle
+     * timeout.
+     */
     private boolean isOverdue(long stillNanos, Snapshot.Deadlines deadlines) {
         if (stillNanos <= deadlines.clientIdle()) {
             return false;

@@ -27,7 +27,7 @@ import java.util.Map;
 /**
  * Serves the HTTP/1.1 connections on which load balancers forward requests to a responder in this process. The load
  * balancer has already applied routes, filters and limits, so the responder receives each request unchanged. The
- * forwarding headers are believed, so the caller must admit only load balancers. Confined to one event loop.
+ * forwarding headers are trusted, so the caller must admit only load balancers. Confined to one event loop.
  */
 public final class ResponderListener {
     /** The maximum value of {@code limits.header-bytes}, plus room for the headers that load balancers add. */
@@ -39,7 +39,7 @@ public final class ResponderListener {
      */
     private static final Duration IDLE = Duration.ofMinutes(2);
 
-    /** The longest pause of a download that a load balancer can be configured to allow. */
+    /** The upper bound of a load balancer's timeout for paused downloads. */
     private static final Duration MAX_PAUSE = Duration.ofDays(30);
 
     /** Pauses a responder as soon as one piece of its response is waiting, because a backend has little memory. */
@@ -71,7 +71,8 @@ public final class ResponderListener {
             @Override
             protected void initChannel(Channel channel) {
                 ClientAddresses.markShared(channel);
-                // All connections come from load balancers, so their addresses cannot tell which site is flooded.
+                // Account for memory by site instead of by client address. All connections come from load balancers, so
+                // the address does not show which site is overloaded.
                 ClientAddresses.setMemoryOwner(channel, responder);
                 channel.config().setWriteBufferWaterMark(WATER_MARK);
                 h1.loop.memory().watch(channel);

@@ -45,7 +45,10 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
     private final GoAwayTiming timing = new GoAwayTiming();
     private @Nullable ClientPeer peer;
 
-    /** The allowance of the download that was completed last, whose end may still be buffered. */
+    /**
+     * Decides how long the client may pause the most recently completed download, whose last bytes may still be
+     * buffered.
+     */
     private @Nullable PauseAllowance pause;
 
     private @Nullable RequestPacer pacer;
@@ -542,7 +545,8 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
         if (unreadNanos <= allowed.clientIdle()) {
             return false;
         }
-        // A client that keeps sending frames without reading the answers has not merely paused a download.
+        // A client that has paused a download is silent. If it keeps sending frames without reading our replies, apply
+        // the normal timeout.
         if (!deadlines.isSilent(nowNanos, allowed)) {
             return true;
         }

@@ -38,7 +38,9 @@ public final class BlockedWorkerDetector {
     /** The time allowed for a worker to notice that its connection was closed and to accept the next connection. */
     private static final long ACCEPT_NANOS = 15_000_000L;
 
-    /** A request that waits this long without being overtaken is probably queued for a worker. */
+    /**
+     * A request is assumed to be queued for a worker after waiting this long, unless a later request has been answered.
+     */
     private static final long QUEUED_NANOS = 2_000_000_000L;
 
     // Keep-alive is suspended whenever an idle connection seems to have blocked the endpoint. Successive suspensions
@@ -68,7 +70,7 @@ public final class BlockedWorkerDetector {
     private volatile long newConnectionServedNanos;
     private volatile long allBusyNanos;
 
-    /** When the newest answered request was sent, to within {@link #WAIT_NANOS}. */
+    /** The latest send time of any request that has been answered. Accurate to within {@link #WAIT_NANOS}. */
     private volatile long answeredRequestNanos = System.nanoTime();
 
     /** The time of the last slow response or unsuccessful test. Both suggest that the endpoint is simply slow. */
@@ -110,7 +112,10 @@ public final class BlockedWorkerDetector {
         }
     }
 
-    /** Returns whether a request seems to be queued for a worker, because no later request has been answered either. */
+    /**
+     * Returns whether all of the endpoint's workers seem to be busy. This is assumed when a request has waited for a
+     * long time and no later request has been answered.
+     */
     public boolean areAllBusy(long nowNanos) {
         return allBusyNanos != 0 && nowNanos - allBusyNanos < QUEUED_NANOS;
     }

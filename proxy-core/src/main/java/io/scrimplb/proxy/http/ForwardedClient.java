@@ -50,8 +50,9 @@ public final class ForwardedClient {
     }
 
     /**
-     * Returns the client that one of our own load balancers has determined. If a filter has removed {@code X-Real-IP},
-     * this is the last entry of {@code X-Forwarded-For}, which is the only entry that a client cannot forge.
+     * Returns the client address that one of our own load balancers has sent in {@code X-Real-IP}. If a filter has
+     * removed that header, the last entry of {@code X-Forwarded-For} is used. Earlier entries could be forged by the
+     * client.
      */
     public static InetAddress namedByLoadBalancer(RequestHead head, InetAddress peer) {
         InetAddress client = named(head.lines, HeaderField.X_REAL_IP, TrustedNetworks.NONE);

@@ -35,7 +35,8 @@ public record ScriptContext(
      *
      * @param outside the prefix that the client sent
      * @param inside the prefix that replaced it
-     * @param whole whether the entire path was replaced, in which case the client has chosen {@code outside}
+     * @param whole whether the entire path was replaced. If so, {@code outside} is the client's full path instead of a
+     *     configured prefix
      */
     public record Mount(String outside, String inside, boolean whole) {
         public static final Mount ROOT = new Mount("", "", false);
@@ -73,7 +74,10 @@ public record ScriptContext(
                 + RequestPath.encode(user.name) + " " + mount.outside + " " + mount.inside + " " + mount.whole;
     }
 
-    /** Combines the context from a parent load balancer with what the filters of its child have done. */
+    /**
+     * Merges this context, which came from a parent load balancer, with the context that the child load balancer has
+     * built.
+     */
     public ScriptContext followedBy(ScriptContext child) {
         return new ScriptContext(
                 protocol,

@@ -11,7 +11,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 /** Limits the number of client connections across all listeners, both in total and per client. Thread-safe. */
 public final class ClientLimit {
-    /** The fraction of the possible connections above which paused downloads must make room. */
+    /** When this fraction of the connection limit is in use, downloads may no longer pause beyond the idle timeout. */
     private static final double SHORTAGE_FROM = 0.75;
 
     /** A busy connection needs a descriptor for the client, and another for the endpoint or file. */

@@ -4,8 +4,8 @@ import java.net.InetSocketAddress;
 import java.util.Optional;
 
 /**
- * An endpoint that this process reaches without TCP. An implementation is either a {@code Responder}, which answers
- * requests on their own event loop, or a {@code UnixEndpoint}. The endpoint's address only identifies it. Thread-safe.
+ * An endpoint that this process reaches without TCP. An implementation is either a {@code Responder}, which runs on the
+ * request's event loop, or a {@code UnixEndpoint}. The endpoint's address serves only as an ID. Thread-safe.
  */
 public interface LocalEndpoint {
     /** Returns the text that is shown instead of the endpoint's address, such as the path of a directory. */

@@ -215,9 +215,8 @@ public final class ByteRelay implements Sweepable {
             clientSide.sweep();
             endpointSide.sweep();
             // After a peer has half-closed, the kernel no longer reports its resets. The peer could vanish unnoticed,
-            // so use a shorter idle timeout.
-            // The exception is a relay that leaves timeouts to a load balancer which is still connected: the
-            // application may have closed its side while the end of its response waits for a paused client.
+            // so use a shorter idle timeout. Do not shorten it while the client is a connected load balancer, which
+            // enforces its own timeouts. That load balancer may still be delivering a paused download.
             boolean supervised = idleNanos == Long.MAX_VALUE && clientSide.isInputOpen();
             long allowed = openInputs < 2 && !supervised ? Math.min(idleNanos, HALF_CLOSED_NANOS) : idleNanos;
             if (watch.still(0, nowNanos) > allowed) {

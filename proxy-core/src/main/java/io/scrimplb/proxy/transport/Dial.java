@@ -10,7 +10,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param timeout the connect timeout
  * @param header the PROXY header to send first, or null
- * @param local the local endpoint that the address identifies, or null. The address alone does not lead there, because any application can name it
+ * @param local the directory or Unix socket to connect to, or null. It is never derived from the address, because any
+ *     application could announce that address
  */
 @SuppressWarnings("ArrayRecordComponent") // Never compared.
 public record Dial(

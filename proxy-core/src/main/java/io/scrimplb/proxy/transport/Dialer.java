@@ -106,7 +106,7 @@ public final class Dialer implements LocalEndpoint.Finder {
         tunnels = these;
     }
 
-    /** Adds a source of endpoints that are reached without TCP. */
+    /** Registers a lookup for directories and Unix sockets, which are reached without TCP. */
     public void addLocalEndpoints(LocalEndpoint.Finder finder) {
         finders.add(finder);
     }
@@ -440,7 +440,10 @@ public final class Dialer implements LocalEndpoint.Finder {
             this.header = header;
         }
 
-        /** Writes at once to a connected channel, on which a TLS handler would not wait for {@code channelActive}. */
+        /**
+         * Writes the PROXY header immediately if the channel is already connected. Waiting for {@code channelActive}
+         * would let a TLS handler start its handshake first.
+         */
         @Override
         public void handlerAdded(ChannelHandlerContext ctx) {
             if (ctx.channel().isActive()) {

@@ -43,7 +43,10 @@ public enum HostSilence {
     /** How long to wait for the last retransmission to be acknowledged. */
     private static final int ANSWER_MILLIS = 500;
 
-    /** The number of unanswered probes after which a paused client is gone. Window probes are up to 2 minutes apart. */
+    /**
+     * The number of unanswered probes after which a paused client is considered disconnected. TCP window probes are up
+     * to 2 minutes apart.
+     */
     private static final int LOST_CLIENT_PROBES = 3;
 
     /** A paused client survives a network outage that is shorter than this. */
@@ -67,9 +70,9 @@ public enum HostSilence {
     }
 
     /**
-     * Returns whether the host of a client that has paused a download has stopped answering. The first call enables
-     * keepalive, because the kernel sends no other probes while only HTTP/2 flow control holds the response back. QUIC
-     * has its own idle timeout. Must be called on the connection's event loop.
+     * Returns whether a client has become unreachable during a paused download. The first call enables TCP keepalive.
+     * Without it, the kernel would not probe a client that pauses through HTTP/2 flow control. QUIC has its own idle
+     * timeout. Must be called on the connection's event loop.
      */
     public static boolean isPausedClientGone(Channel connection) {
         TcpKeepAlive.USUAL.enable(connection);

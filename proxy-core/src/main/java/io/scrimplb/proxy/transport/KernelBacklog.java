@@ -94,8 +94,8 @@ final class KernelBacklog {
     private long stuckBytes;
 
     /**
-     * The part of {@link #stuckBytes} that is an upload waiting for this process, for example for its disk. The client
-     * is not at fault, so these bytes count only against the overall budget.
+     * The uploaded bytes that this process has not read yet, for example because its disk is slow. They are included in
+     * {@link #stuckBytes}. The client is not at fault, so these bytes count only against the overall budget.
      */
     private long localUploadBytes;
 

@@ -129,7 +129,10 @@ public final class LingeringClose extends SweepableHandler {
         return waiting == null ? 0 : waiting.totalPendingWriteBytes();
     }
 
-    /** Like {@link #pendingBytes}, but without the part of the oldest buffer that has already been sent. */
+    /**
+     * Returns the number of bytes that the channel has yet to send. Unlike {@link #pendingBytes}, the result is
+     * accurate for a partly sent buffer.
+     */
     public static long unsentBytes(Channel channel) {
         ChannelOutboundBuffer waiting = channel.unsafe().outboundBuffer();
         return waiting == null ? 0 : waiting.totalPendingWriteBytes() - waiting.currentProgress();

@@ -4,23 +4,31 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Limits the downloads that have been paused for longer than the clients' idle timeout. They may use only spare
- * resources, so all of them end well before memory, connections or file descriptors run out.
+ * Limits how many downloads may stay paused beyond the client idle timeout. All such downloads are aborted well before
+ * memory, connections or file descriptors run out.
  *
- * <p>A paused download must be admitted again at every sweep, and therefore has nothing to release when it ends. Each
- * event loop has its own instance, and sees the counts of the other loops as of their last sweep.
+ * <p>The downloads are recounted at every sweep (periodic timeout check), so nothing has to be released when a download
+ * ends. Each event loop has its own instance, which also reads the other loops' latest counts.
  */
 final class LongPauses {
-    /** The limit for all clients together. It is a quarter of the connections that a small backend accepts. */
+    /**
+     * Maximum number of paused downloads across all clients. This is a quarter of a small backend's connection limit.
+     */
     static final int MAX_PAUSES = 512;
 
-    /** The limit for one IPv4 address or IPv6 /48. */
+    /** Maximum number of paused downloads per IPv4 address or IPv6 /48 network. */
     static final int MAX_PAUSES_PER_CLIENT = 16;
 
-    /** A download holds up to four descriptors, and long pauses may hold an eighth of all descriptors. */
+    /**
+     * The file descriptor limit is divided by this value to limit the number of paused downloads. Each download holds
+     * up to 4 descriptors, and together they may use 1/8 of all descriptors.
+     */
     private static final int OPEN_FILES_PER_PAUSE = 4 * 8;
 
-    /** The utilization of the memory budget above which long pauses end. HTTP/3 connections are refused there too. */
+    /**
+     * Paused downloads are aborted when more than this fraction of the memory budget is in use. New HTTP/3 connections
+     * are refused at the same threshold.
+     */
     private static final double MAX_UTILIZATION = 0.5;
 
     private static final class Counts {
@@ -37,7 +45,8 @@ final class LongPauses {
 
     LongPauses(MemoryBudget budget) {
         this.budget = budget;
-        // The budget cannot measure the applications' send buffers, so bound them through the number of downloads.
+        // The memory budget cannot measure the applications' send buffers. Limit their total size by limiting the
+        // number of paused downloads.
         long affordable = budget.limit(MemoryBudget.Area.KERNEL) / KernelBacklog.APPLICATION_BYTES;
         this.maxPauses = Math.min(MAX_PAUSES, Math.min(affordable, FileLimit.OPEN_FILES / OPEN_FILES_PER_PAUSE));
     }
@@ -57,7 +66,8 @@ final class LongPauses {
                 ofClient += counts.byClient.getOrDefault(client, 0);
             }
         }
-        // A client's share shrinks with the free room, so that the last places go to different clients.
+        // Lower the per-client limit as the total nears its maximum, so that one client cannot take all remaining
+        // slots.
         if (ofClient >= Math.min(MAX_PAUSES_PER_CLIENT, maxPauses - total)) {
             return false;
         }

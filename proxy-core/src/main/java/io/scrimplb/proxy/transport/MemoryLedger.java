@@ -88,7 +88,7 @@ public final class MemoryLedger {
     /** The total size of unpooled direct buffers that triggers this loop's next memory audit. */
     private long maxAllocatedBytes;
 
-    /** Null while no download on this loop is in a long pause. */
+    /** Counts this loop's downloads that are paused beyond the idle timeout. Null if there are none. */
     private volatile @Nullable LongPauses longPauses;
 
     private long sweeps;
@@ -242,8 +242,10 @@ public final class MemoryLedger {
     }
 
     /**
-     * Returns whether there is room for a download of a {@linkplain ClientAddresses#clientKey client} to stay paused
-     * beyond the idle timeout. Call this once per sweep for each such download.
+     * Returns whether there are enough resources for a download to stay paused beyond the idle timeout. Call this once
+     * per sweep for each such download.
+     *
+     * @param client the result of {@link ClientAddresses#clientKey}
      */
     public boolean admitLongPause(long client, long nowNanos) {
         LongPauses pauses = longPauses;

@@ -26,7 +26,7 @@ public final class TightAllocator extends AbstractByteBufAllocator {
      */
     private static final int POOLED_BYTES = 1024;
 
-    /** The sizes for {@link #affordableReadBytes}. */
+    /** The largest read size that {@link #affordableReadBytes} returns. */
     private static final int LARGE_READ_BYTES = 512 * 1024;
 
     private static final int SMALL_READ_BYTES = 12 * 1024;
@@ -51,7 +51,7 @@ public final class TightAllocator extends AbstractByteBufAllocator {
     public static int affordableReadBytes() {
         long used = unpooledBytes();
         int least = used < MemoryBudget.DIRECT_BYTES / 4 ? ReceiveBuffer.BYTES : SMALL_READ_BYTES;
-        // Larger reads may fill an eighth of the memory, and each takes at most a sixth of what is left of that.
+        // Large reads share a budget of 1/8 of direct memory. One read may take at most 1/6 of the remaining budget.
         long share = (MemoryBudget.DIRECT_BYTES / 8 - used) / 6;
         return (int) Math.max(least, Math.min(share, LARGE_READ_BYTES));
     }

@@ -43,7 +43,10 @@ public final class TunnelAgent implements AutoCloseable {
      */
     private static final long STREAM_HEAP_BYTES = 2 * Footprint.SOCKET;
 
-    /** One Unix socket may use this many times as many streams as it leaves free for the other applications. */
+    /**
+     * Keeps one Unix socket from taking all tunnel streams. A socket may use at most four streams for every stream that
+     * is still free.
+     */
     private static final int SHARE_OF_FREE = 4;
 
     private final long maxStreams;
@@ -152,7 +155,10 @@ public final class TunnelAgent implements AutoCloseable {
         return connection;
     }
 
-    /** Returns whether a new stream, which is already counted, exceeds the limit or its socket's share of the limit. */
+    /**
+     * Returns whether a new stream exceeds the total stream limit or the limit for its Unix socket. The stream counts
+     * must already include {@code added}.
+     */
     private boolean isOverfull(WireStream added) {
         long free = maxStreams - streams();
         if (added.socket == null || free > maxStreams / SHARE_OF_FREE) {

@@ -401,9 +401,9 @@ public final class Attempt {
     }
 
     /**
-     * Returns whether a download in a long pause must end for the sake of its endpoint. It must not delay a drain or a
-     * replacement. Nor may it occupy a worker that other requests seem to need, unless the application has set its own
-     * limit for pauses.
+     * Returns whether a paused download must be aborted to free its endpoint. This is the case if the endpoint is being
+     * drained or replaced. It is also the case if other requests seem to be waiting for a worker, unless the
+     * application has configured its own timeout for pauses.
      */
     public boolean mustFreeEndpoint() {
         if (current == null || upstream == null) {
@@ -413,7 +413,7 @@ public final class Attempt {
         if (state.retired() || state.health().isExcluded() || state.health().has(EndpointFact.LEAVING)) {
             return true;
         }
-        // A child load balancer protects the workers behind it, and so does a file server that runs an index script.
+        // Child load balancers and file servers decide for themselves when to free a worker.
         if (current.isChild()
                 || current.mayChangePath()
                 || upstream.health().timeouts().tunnelIdle().isPresent()) {

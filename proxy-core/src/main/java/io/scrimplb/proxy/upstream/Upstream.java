@@ -198,7 +198,7 @@ public record Upstream(
         return levelsBelow > 0 || endpoints.isEmpty();
     }
 
-    /** Returns whether a request may reach a script, which cannot be ruled out for unknown endpoints. */
+    /** Returns whether a request may reach a script. Also returns true if the endpoints are not known yet. */
     public boolean mayRunScripts() {
         return scripts || hasUnknownSubstitutes();
     }

@@ -52,7 +52,7 @@ final class ForwardLogin implements Login {
 
     private static final String SET_COOKIE = "Set-Cookie";
 
-    /** The endings of the names of headers that identify a user, in order of preference. */
+    /** A header identifies a user if its name ends with one of these suffixes. Earlier suffixes are preferred. */
     private static final List<String> USER_SUFFIXES = List.of("user", "username", "login", "user-id", "uid", "email");
 
     /**

@@ -12,15 +12,20 @@ import java.util.stream.Stream;
  * a path is checked both when the configuration is read and whenever the path is used.
  *
  * @param only the allowed absolute paths, or empty for no restriction
- * @param configured the value of {@code allowed-dirs}, to which {@code follow-links: true} refers. It limits links even
- *     where paths are unrestricted, because a link is not necessarily created by the operator
+ * @param configured the value of {@code allowed-dirs}. With {@code follow-links: true}, links may lead into these
+ *     directories. Links are restricted even if {@code only} is empty, because someone other than the operator may
+ *     create them
  */
 public record AllowedDirs(Optional<List<Path>> only, List<Path> configured) {
 
     /** No restriction. Used for paths that the operator writes in the main configuration file. */
     public static final AllowedDirs ANY = unrestricted(List.of());
 
-    /** Like {@link #ANY}, for a process whose {@code allowed-dirs} are {@code configured}. */
+    /**
+     * Returns an instance that allows every path.
+     *
+     * @param configured the value of {@code allowed-dirs}, which still restricts symbolic links
+     */
     public static AllowedDirs unrestricted(List<Path> configured) {
         return new AllowedDirs(Optional.empty(), List.copyOf(configured));
     }
@@ -47,8 +52,9 @@ public record AllowedDirs(Optional<List<Path>> only, List<Path> configured) {
     }
 
     /**
-     * Returns the restriction for a directory in which an application stores files. If it is named within {@code
-     * allowed-dirs}, it must stay there, because the application can usually replace it with a symbolic link.
+     * Returns the restriction for an application's storage directory. If the path {@code named} is inside
+     * {@code allowed-dirs}, its real path must be inside too. Otherwise, the application could escape by replacing the
+     * directory with a symbolic link.
      */
     public AllowedDirs forStorage(Path named) {
         return only.isEmpty() && configured.stream().anyMatch(named::startsWith) ? of(configured) : this;

@@ -54,7 +54,7 @@ public sealed interface LocalTarget {
             index = List.copyOf(index);
         }
 
-        /** Creates a directory without further rules. */
+        /** Creates a directory with empty {@code SiteRules}. */
         public Directory(
                 Path dir,
                 List<String> index,

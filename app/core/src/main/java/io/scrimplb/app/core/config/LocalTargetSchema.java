@@ -294,8 +294,11 @@ final class LocalTargetSchema {
     }
 
     /**
-     * Converts the rules of a site. If a subdirectory is written with its full path on disk, the rule also covers the
-     * corresponding path within {@code dir}, because it would otherwise silently protect nothing.
+     * Builds a site's rules from its settings.
+     *
+     * <p>Paths in rules are relative to {@code dir}, but users may write the full path by mistake. Both forms are
+     * therefore accepted: if {@code dir} is {@code /srv/blog}, a rule for {@code /srv/blog/uploads} also covers
+     * {@code /uploads}.
      */
     private static SiteRules toRules(Values files, AllowedDirs allowed) {
         String dir = PathText.of(files.need(DIR));

@@ -15,7 +15,10 @@ public final class PathText {
     /** The character that Java substitutes for bytes that it cannot decode. */
     private static final char UNDECODABLE = '\uFFFD';
 
-    /** {@link Path#toUri} looks the file up. Below this prefix, the lookup fails at once and cannot wait for a disk. */
+    /**
+     * A path prefix under which no file can exist. {@code Path.toUri} accesses the file system, and adding this prefix
+     * makes that access fail at once instead of waiting for a disk.
+     */
     private static final String NOWHERE = "/dev/null";
 
     private PathText() {}
@@ -34,7 +37,7 @@ public final class PathText {
         }
     }
 
-    /** The inverse of {@link #parse}. Does not block. */
+    /** Converts a path to text. Does not block. */
     public static String of(Path path) {
         String text = path.toString();
         if (text.indexOf(UNDECODABLE) < 0) {
@@ -47,7 +50,10 @@ public final class PathText {
                 .substring(NOWHERE.length());
     }
 
-    /** Like {@link #of}, but replaces control characters, so that a file name cannot forge a line in the log. */
+    /**
+     * Converts a path to text for logging. Control characters are replaced, so that a file name cannot forge a log
+     * line.
+     */
     public static String printable(Path path) {
         return of(path).replaceAll("\\p{Cc}", "?");
     }

@@ -5,23 +5,23 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The settings that restrict or extend what a served directory offers.
+ * The access rules of a site, which is a directory served over HTTP.
  *
- * @param noScriptsIn the directories in which no script runs. An entry with a leading slash is a path from the served
- *     directory, and any other entry matches at every depth. No entry ends with a slash, so the served directory itself
- *     is the empty string
- * @param linkTargets the directories outside the served directory into which symbolic links may lead
- * @param internal the directories whose files are sent only when a script asks for it
+ * @param noScriptsIn the directories in which scripts must not run, without trailing slashes. For example,
+ *     {@code /uploads} is relative to the site's root, while {@code uploads} matches at any depth. The empty string
+ *     means the root itself
+ * @param linkTargets the directories outside the site that symbolic links may point into
+ * @param internal the directories whose files are sent only at the request of a script
  */
 public record SiteRules(List<String> noScriptsIn, List<Path> linkTargets, List<Internal> internal) {
 
     public static final SiteRules NONE = new SiteRules(List.of(), List.of(), List.of());
 
     /**
-     * A directory for {@code X-Accel-Redirect}.
+     * A directory whose files a script can send by setting the {@code X-Accel-Redirect} header.
      *
-     * @param path the path by which scripts name the directory, with a leading slash and without a trailing slash
-     * @param location where the files are, or empty if they are at {@code path} in the served directory
+     * @param path the directory's path as used in the header, with a leading slash and no trailing slash
+     * @param location the directory on disk. If empty, {@code path} is resolved against the site's root
      */
     public record Internal(String path, Optional<Path> location) {}
 

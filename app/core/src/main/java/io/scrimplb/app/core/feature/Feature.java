@@ -116,8 +116,8 @@ public interface Feature extends AutoCloseable {
     }
 
     /**
-     * Looks for problems that are too expensive to watch for continuously. May block. It is called for each {@code scrimp
-     * doctor} after {@link FeatureContext#addExamination}.
+     * Runs checks that are too expensive to run continuously. May block. If the feature was registered with
+     * {@link FeatureContext#addExamination}, every run of {@code scrimp doctor} calls this method.
      */
     default List<Problem> examine() {
         return List.of();

@@ -63,12 +63,15 @@ public final class FeatureContext {
         });
     }
 
-    /** Makes {@code scrimp doctor} call {@link Feature#examine}. Its findings cause no alerts. */
+    /**
+     * Registers a feature whose {@link Feature#examine} method is called by {@code scrimp doctor}. Problems found in
+     * this way do not trigger alerts.
+     */
     public void addExamination(Feature feature) {
         examined.add(feature);
     }
 
-    /** Returns the findings of all examinations. Blocks. */
+    /** Runs the registered features' checks for {@code scrimp doctor}, and returns the problems found. Blocks. */
     public List<Problem> examine() {
         return examined.stream().flatMap(feature -> feature.examine().stream()).toList();
     }

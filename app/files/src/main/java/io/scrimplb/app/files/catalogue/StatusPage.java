@@ -12,7 +12,7 @@ import java.util.ArrayList;
 import java.util.Date;
 import java.util.List;
 
-/** Sends responses whose body is just the status text. A load balancer may replace it with an error page. */
+/** Sends responses whose body is just the status text. A load balancer may replace that body with an error page. */
 public final class StatusPage {
     private StatusPage() {}
 

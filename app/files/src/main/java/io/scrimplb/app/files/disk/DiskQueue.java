@@ -36,17 +36,20 @@ public final class DiskQueue implements Executor {
     /** How long a request waits for one task. This is enough for a sleeping hard disk to spin up. */
     public static final Duration TIMEOUT = Duration.ofSeconds(10);
 
-    /** A second thread keeps one slow task from delaying the others. Each site on a hung disk ties up this many. */
+    /**
+     * Maximum number of threads per queue. Two are enough to keep one slow task from delaying all others. The number is
+     * small because a hung disk blocks every thread of the queue.
+     */
     static final int MAX_THREADS = 2;
 
-    /** Maximum number of waiting tasks. The memory of their requests counts in the proxy's budget. */
+    /** Maximum number of waiting tasks. The proxy's memory budget already covers the requests that submitted them. */
     static final int MAX_WAITING = 4096;
 
     static final int MAX_WAITING_PER_CLIENT = MAX_WAITING / 4;
 
     /**
-     * Maximum number of results that wait for their event loops. No budget covers their buffers and open files yet, so
-     * the threads must not run far ahead of a busy loop.
+     * Maximum number of task results that are waiting for an event loop to pick them up. The limit is needed because
+     * these results hold buffers and open files that do not count toward any budget yet.
      */
     static final int MAX_UNDELIVERED = 64;
 
@@ -125,8 +128,9 @@ public final class DiskQueue implements Executor {
     }
 
     /**
-     * Like {@link #submit}, but also accepts the work if the queue is full, so that new requests cannot abort a
-     * transfer in progress. The caller must limit the number of such transfers.
+     * Submits the next step of a transfer in progress. Unlike {@code submit}, this method accepts work even if the
+     * queue is full, so that a flood of new requests cannot abort the transfer. The caller must limit the number of
+     * such transfers.
      */
     public <T> Ticket resume(LoopCall call, Callable<T> work, Consumer<T> done, Consumer<IOException> failed) {
         return new Task<>(call, work, done, failed).enqueue(false);
@@ -138,7 +142,10 @@ public final class DiskQueue implements Executor {
         add(NO_CLIENT, cleanup);
     }
 
-    /** Like {@link #execute}, but the task takes turns with the clients instead of going first. */
+    /**
+     * Runs a background task, which takes turns with the clients' tasks. The task is never refused, so the caller must
+     * limit the number of such tasks.
+     */
     public void executeInTurn(Runnable step) {
         add(BACKGROUND, step);
     }
@@ -205,7 +212,7 @@ public final class DiskQueue implements Executor {
             try {
                 task.run();
             } catch (RuntimeException | Error e) {
-                // A thread that died here would count as hung forever.
+                // Keep the thread alive. If it died here, it would be counted as hung forever.
                 bugs.add(e);
             }
         }
@@ -220,13 +227,15 @@ public final class DiskQueue implements Executor {
                 TimeUnit.NANOSECONDS.timedWait(this, deadline - System.nanoTime());
             }
         } catch (InterruptedException ignored) {
-            // End the thread if it is idle. Restoring the flag would close the next file that the thread reads.
+            // Let the thread end if there is no work. Do not restore the interrupt flag, because Java closes a file
+            // channel when an interrupted thread reads from it.
         }
         if (waitingCount == 0) {
             threads--;
             return null;
         }
-        // Cleanup goes first. If it had only one turn per round, clients could open files faster than they are closed.
+        // Run cleanup tasks first. If they had to take turns with the clients, files could be opened faster than they
+        // are closed.
         long client = waiting.containsKey(NO_CLIENT)
                 ? NO_CLIENT
                 : waiting.keySet().iterator().next();

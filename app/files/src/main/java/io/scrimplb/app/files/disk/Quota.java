@@ -6,16 +6,19 @@ import java.util.Map;
 /**
  * Divides a resource among applications and clients. Thread-safe.
  *
- * <p>A request is granted only if the amount left over is at least what its application and its client then hold
- * together. One client can therefore take a third of the capacity, and one application almost half. The shares shrink
- * as the resource runs out, so that heavy users always leave room for a light user.
+ * <p>One client can take up to a third of the capacity, and one application almost half. These limits shrink as the
+ * resource runs out, so heavy users always leave room for light users. The exact rule is that after each reservation,
+ * {@code free >= application's usage + client's usage}.
  */
 public final class Quota {
     private final Map<String, Long> ofApplication = new HashMap<>();
     private final Map<Long, Long> ofClient = new HashMap<>();
     private long used;
 
-    /** Reserves {@code amount} if the shares of {@code capacity} allow it, and returns whether they did. */
+    /**
+     * Tries to reserve {@code amount}. Returns false if the application or client would exceed its share of
+     * {@code capacity}.
+     */
     public synchronized boolean take(String application, long client, long amount, long capacity) {
         long applicationHolds = ofApplication.getOrDefault(application, 0L) + amount;
         long clientHolds = ofClient.getOrDefault(client, 0L) + amount;

@@ -16,8 +16,8 @@ import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Creates the temporary files of a process. Together they use at most half of the free disk space, of which each
- * application and client gets a {@linkplain Quota share}. Thread-safe. All file operations block.
+ * Creates the temporary files of a process. Together they use at most half of the free disk space. A {@link Quota}
+ * divides that space among applications and clients. Thread-safe. All file operations block.
  */
 public final class TemporaryFiles {
 
@@ -38,7 +38,10 @@ public final class TemporaryFiles {
         /** The request fails without the file. */
         REQUIRED,
 
-        /** The file only saves time. Such files may use half of each limit, which leaves room for required files. */
+        /**
+         * The file is only an optimization. Optional files get half of the usual limits, which leaves room for required
+         * files.
+         */
         OPTIONAL;
 
         private long partOf(long limit) {

@@ -31,7 +31,10 @@ final class CgiHead {
     /** The headers that are addressed to the web server. Some contain internal paths, so clients must not see them. */
     private static final Pattern FOR_SERVER = Pattern.compile(SENDFILE.pattern() + "|x-accel-.*|status");
 
-    /** The headers that survive an internal redirect: those that nginx keeps, and those that protect a private file. */
+    /**
+     * The script's response headers that are kept when {@code X-Accel-Redirect} sends a file. The list is that of
+     * nginx, plus headers that protect private files.
+     */
     private static final Set<String> KEPT_FOR_FILE = Set.of(
             "content-type",
             "content-disposition",

@@ -14,7 +14,10 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
 
-/** Builds the CGI variables for a request (RFC 3875, 4.1). Where nginx and Caddy agree on a value, it is used here too. */
+/**
+ * Builds the CGI variables for a request (RFC 3875, 4.1). The values follow nginx and Caddy wherever those two servers
+ * agree.
+ */
 final class CgiVariables {
 
     /**
@@ -97,7 +100,10 @@ final class CgiVariables {
         return request.header(name).map(list -> list.split(",", 2)[0].strip());
     }
 
-    /** Unlike in nginx, the name never comes from an {@code Authorization} header that has not been verified. */
+    /**
+     * Adds the variables that identify the authenticated user. Unlike nginx, this method never takes the user name from
+     * an unverified {@code Authorization} header.
+     */
     private static void addUser(Map<String, String> variables, RequestInfo request, ScriptContext.User user) {
         if (user.name().isEmpty()) {
             // Only an identity proxy or a filter can have set this header.
@@ -106,18 +112,22 @@ final class CgiVariables {
             variables.put("REMOTE_USER", user.name());
             variables.put("AUTH_TYPE", user.scheme());
             if (user.scheme().equals("Basic")) {
-                // PHP would take this from the Authorization header, which is removed to keep the password private.
+                // PHP normally takes the user name from the Authorization header, but we remove that header to hide the
+                // password.
                 variables.put("PHP_AUTH_USER", user.name());
             }
         }
     }
 
     /**
-     * Adds the paths. Frameworks derive their base URL from REQUEST_URI and SCRIPT_NAME, so these two variables undo a
-     * rewrite that has led to the script or its directory.
+     * Adds the path variables.
      *
-     * <p>A rewrite that selects a route of a front controller, such as from {@code /} to {@code /public/}, is not undone.
-     * Otherwise, the client could reach all other routes as well.
+     * <p>Frameworks derive their base URL from REQUEST_URI and SCRIPT_NAME. If a rewrite points to the script or its
+     * directory, these variables are therefore based on the client's original path.
+     *
+     * <p>A rewrite can also select a route inside the application, for example by changing {@code /} to
+     * {@code /public/}. The script then sees the rewritten path. Otherwise, the client could reach the application's
+     * other routes.
      */
     private static void addPaths(
             Map<String, String> variables, String target, PhpScript script, ScriptContext.Mount mount) {
@@ -132,7 +142,8 @@ final class CgiVariables {
                 name = RequestPath.decode(mount.outside()) + name.substring(inside.length());
             }
             if (!mount.outside().isEmpty()) {
-                // Symfony and Laravel would add this prefix a second time.
+                // The path already includes the prefix. Given this header, Symfony and Laravel would add the prefix
+                // again.
                 variables.remove("HTTP_X_FORWARDED_PREFIX");
             }
         }

@@ -35,7 +35,7 @@ final class FastCgiExchange extends ChannelInboundHandlerAdapter {
 
     private @Nullable Channel server;
 
-    /** The size of the request records that the socket has not accepted yet. */
+    /** The number of request bytes that are still waiting to be written to the socket. */
     private int unsentBytes;
 
     private long surplusBytes;

@@ -44,7 +44,7 @@ import org.slf4j.LoggerFactory;
 /** Runs the scripts of one application on its php-fpm server, and reports their errors. Thread-safe. */
 public final class PhpServer {
 
-    /** The body size limit unless {@code body-bytes} is set. It admits the 100 MiB chunks that Nextcloud uploads. */
+    /** The default for {@code body-bytes}. It is large enough for Nextcloud, which uploads files in 100 MiB chunks. */
     static final long DEFAULT_BODY_BYTES = 128L << 20;
 
     private static final Logger log = LoggerFactory.getLogger(PhpServer.class);
@@ -70,7 +70,7 @@ public final class PhpServer {
     /**
      * @param address a Unix socket or an unresolved host
      * @param held tells whether the application is currently stopped on purpose
-     * @param disk the site's queue, on which the socket's path or the host name is looked up
+     * @param disk runs the blocking lookup of the socket's path or the host name
      */
     public PhpServer(
             String application,
@@ -140,7 +140,7 @@ public final class PhpServer {
      * Opens a connection for one request, or answers the call with an error. Connections are not reused, because an
      * idle connection occupies a PHP process and might close just as a request is sent.
      *
-     * @param connected receives the channel, which is not reading yet, unless the call has closed
+     * @param connected receives the channel before it starts reading. Not invoked if the call has already closed
      */
     void connect(LoopCall call, Consumer<Channel> connected) {
         connect(call, connected, 0);
@@ -227,7 +227,7 @@ public final class PhpServer {
         return stopped;
     }
 
-    /** Logs what a script has written to its error stream, or what was wrong with its request or response. */
+    /** Logs a script's error output, or a message about an invalid request or response. Logging is rate-limited. */
     public void log(String text) {
         if (!text.isBlank() && limiter.take(Instant.now())) {
             String line =

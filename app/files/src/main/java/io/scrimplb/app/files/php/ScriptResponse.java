@@ -18,11 +18,14 @@ import org.jspecify.annotations.Nullable;
  * Turns the output of a script into the response. Output is passed on as soon as the client can take it, so streaming
  * works. Output that the client cannot take yet is spooled, so that the script can finish.
  *
- * <p>Only {@link #deliver} uses the call, so the other methods may be called from a channel handler.
+ * <p>A channel handler may invoke any method except {@link #deliver}, which accesses the {@code LoopCall}.
  */
 final class ScriptResponse {
 
-    /** Maximum size of the temporary file of one response, as in nginx. Beyond it, the script waits for the client. */
+    /**
+     * Maximum size of the temporary file of one response, as in nginx. When the file is full, the script must wait for
+     * the client to read.
+     */
     private static final long MAX_FILE_BYTES = 1L << 30;
 
     private enum Output {
@@ -47,7 +50,7 @@ final class ScriptResponse {
     /** Aborts the response if the script has to wait for too long. Null while the script is not waiting. */
     private @Nullable Future<?> blockedTimer;
 
-    /** @param progress runs as a task of the call when {@link #deliver} should be called again */
+    /** @param progress signals that {@link #deliver} should be invoked again. It runs through {@code call.execute} */
     ScriptResponse(PhpServer php, LoopCall call, InternalRedirect redirect, Runnable progress) {
         this.php = php;
         this.call = call;
@@ -105,7 +108,7 @@ final class ScriptResponse {
         }
     }
 
-    /** Records that no more output will arrive. Does nothing if the response needs none. */
+    /** Marks the script's output as failed and logs the reason. Does nothing if the output has already ended. */
     void fail(String reason) {
         if (output == Output.OPEN) {
             output = Output.FAILED;
@@ -123,7 +126,7 @@ final class ScriptResponse {
         return output == Output.OPEN && body.isFull();
     }
 
-    /** Returns whether the call has been handed over to the internal redirect. */
+    /** Returns whether the file server has taken over the response because the script sent {@code X-Accel-Redirect}. */
     boolean isRedirected() {
         return redirected;
     }
@@ -132,7 +135,7 @@ final class ScriptResponse {
         return head.memoryBytes() + body.memoryBytes();
     }
 
-    /** Sends as much as the client can take. Must be called from a task of the call. */
+    /** Sends as much output as the client can accept. Must run through {@code call.execute}. */
     void deliver() {
         if (redirected || call.isClosed()) {
             return;
@@ -169,7 +172,7 @@ final class ScriptResponse {
                 StatusPage.send(call, 502);
             }
         } else if (output != Output.OPEN) {
-            // Without an error, the client would save an empty file.
+            // Answer with an error. Otherwise, the client would save the script's empty body as the downloaded file.
             php.log("X-Sendfile is not supported; make the application send X-Accel-Redirect, and set files.internal");
             StatusPage.send(call, 502);
         }

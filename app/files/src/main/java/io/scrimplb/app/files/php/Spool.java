@@ -29,7 +29,10 @@ final class Spool {
     /** Maximum size of a piece returned by {@link #poll}. A piece fits in one FastCGI record. */
     private static final int PIECE_BYTES = 60 * 1024;
 
-    /** Replaces both sizes while memory is scarce, so that many transfers become slower instead of being aborted. */
+    /**
+     * Used instead of {@code MEMORY_BYTES} and {@code PIECE_BYTES} while memory is scarce. Transfers then slow down
+     * instead of being aborted.
+     */
     static final int SCARCE_BYTES = 8 * 1024;
 
     private final LoopCall call;
@@ -39,7 +42,8 @@ final class Spool {
 
     private Runnable listener = () -> {};
 
-    // The queued bytes, from the oldest to the newest: a piece read from the file, the rest of the file, and the tail.
+    // The queued bytes are stored in three parts, oldest first: 'loaded' (read back from the file), 'file', and 'tail'
+    // (not yet written to the file).
     private @Nullable ByteBuf loaded;
     private TemporaryFiles.@Nullable TemporaryFile file;
     private ByteBuf tail = Unpooled.EMPTY_BUFFER;
@@ -47,13 +51,19 @@ final class Spool {
     private long readPosition;
     private long writePosition;
 
-    /** The size of the buffer that a disk thread is using, or 0. Only that thread may access the file meanwhile. */
+    /**
+     * The buffer size of the disk operation in progress, or 0 if there is none. During an operation, only its thread
+     * may access the file.
+     */
     private int busyBytes;
 
-    /** The memory that {@link #temporary} has counted for this spool. */
+    /** The memory usage that this spool last reported to {@code TemporaryFiles}. */
     private long countedBytes;
 
-    /** Changes only when data is added, so that {@link #isFull} does not change unnoticed. */
+    /**
+     * The amount of data in memory at which the spool is full. The limit is updated only when data is added, so the
+     * spool cannot become full without the writer noticing.
+     */
     private int maxTailBytes = MEMORY_BYTES;
 
     private @Nullable IOException writeFailure;
@@ -67,12 +77,15 @@ final class Spool {
         this.purpose = purpose;
     }
 
-    /** Replaces the listener, which runs as a task of the call. */
+    /** Sets the callback for the end of each disk operation. It runs through {@code call.execute}. */
     void setListener(Runnable next) {
         listener = next;
     }
 
-    /** Appends a copy of the data in memory. The caller must pause its source while {@link #isFull} is true. */
+    /**
+     * Copies {@code data} into the spool's memory buffer. The caller must stop adding data while {@link #isFull} is
+     * true.
+     */
     void add(ByteBuffer data) {
         maxTailBytes = temporary.isMemoryScarce() ? SCARCE_BYTES : MEMORY_BYTES;
         if (tail.writableBytes() < data.remaining()) {
@@ -121,7 +134,10 @@ final class Spool {
         return writeFailure;
     }
 
-    /** Starts moving data to the file if the memory is full. After a failure, does nothing until a piece is removed. */
+    /**
+     * Starts moving data to the temporary file if the memory buffer is full. A failed write is not retried until
+     * {@code poll} has removed some data.
+     */
     void spill() {
         if (!isFull() || busyBytes > 0 || writeFailure != null || closed) {
             return;
@@ -166,7 +182,8 @@ final class Spool {
             }
             piece = tail.readSlice(Math.min(pieceBytes(), tail.readableBytes()));
             if (tail.readableBytes() <= SCARCE_BYTES) {
-                // Such a small remainder is never moved to the file, so it must not keep a large buffer alive.
+                // Copy the remaining bytes so that the large buffer can be freed. They are too few to ever be moved to
+                // the file.
                 tail = tail.isReadable() ? allocate(tail.readableBytes()).writeBytes(tail) : Unpooled.EMPTY_BUFFER;
             }
         }

@@ -40,7 +40,10 @@ final class Upload {
         proceed();
     }
 
-    /** Waits for either the client or the disk, but never both, so that the body is safely stored when it ends. */
+    /**
+     * Continues the upload. Reading from the client pauses during each disk write, so no write is pending when the body
+     * ends.
+     */
     private void proceed() {
         call.holdMemory(body.memoryBytes());
         IOException failure = body.writeFailure();

@@ -10,15 +10,20 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Decides when a paused download must give up its php-fpm worker. A download holds a worker only if its output cannot
- * be spooled. It may then pause beyond a grace period only while no other request appears to be waiting for a worker.
+ * Decides when to abort a paused download in order to free its php-fpm worker. Thread-safe.
  *
- * <p>All applications of a process share one instance, because they usually share their workers. Thread-safe.
+ * <p>A paused download occupies a worker if the script's output cannot be spooled. After a grace period, the download
+ * is aborted as soon as another request appears to need a worker.
+ *
+ * <p>All applications in a process share one instance, because they usually share their workers.
  */
 public final class WorkerDemand {
     private static final Duration GRACE = Duration.ofSeconds(60);
 
-    /** FastCGI does not reveal php-fpm's queue, so a request counts as waiting after this time without output. */
+    /**
+     * A request that gets no output for this long is assumed to be waiting for a worker. FastCGI provides no way to
+     * inspect php-fpm's queue.
+     */
     private static final long WAITING_MILLIS = 500;
 
     private final Duration grace;
@@ -32,7 +37,10 @@ public final class WorkerDemand {
         this.grace = grace;
     }
 
-    /** Registers a new request. Complete the returned promise, on its loop, when the request gets output or ends. */
+    /**
+     * Registers a new request. When the script first produces output or the request ends, the caller must complete the
+     * returned promise on {@code loop}.
+     */
     Promise<Boolean> addRequest(EventLoop loop) {
         Promise<Boolean> served = loop.newPromise();
         Future<?> counting = loop.schedule(waiting::incrementAndGet, WAITING_MILLIS, TimeUnit.MILLISECONDS);
@@ -43,7 +51,10 @@ public final class WorkerDemand {
         });
     }
 
-    /** Aborts a call once its worker is needed elsewhere, unless the returned timer is cancelled first. */
+    /**
+     * Starts a timer for a paused download. After the grace period, the timer aborts the download if another request is
+     * waiting for a php-fpm worker. Cancel the timer when the download resumes.
+     */
     Future<?> abortWhenNeeded(LoopCall call) {
         Runnable check = () -> {
             if (waiting.get() > 0) {

@@ -18,12 +18,15 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Applies {@code .htaccess}, {@code internal} and {@code no-scripts-in} for one request. Each rule is checked at every
- * {@linkplain DocumentRoot#trace place that a path leads through}, so that a symlink cannot bypass it.
+ * Applies {@code .htaccess}, {@code internal} and {@code no-scripts-in} for one request. The rules are checked both for
+ * the final file and for every symlink on the way, so that symlinks cannot bypass them.
  */
 final class AccessRules {
 
-    /** Maximum number of directories whose rules are kept. Only a listing visits this many. */
+    /**
+     * Maximum number of directories whose {@code .htaccess} rules are cached during one request. Normally, only a
+     * directory listing reaches this limit.
+     */
     private static final int MAX_REMEMBERED = 16;
 
     private final SiteRules rules;
@@ -72,7 +75,10 @@ final class AccessRules {
         return path.toLowerCase(Locale.ROOT).contains(directory.toLowerCase(Locale.ROOT) + "/");
     }
 
-    /** Returns whether one of the places is in {@code directory}, unless that directory contains the whole site. */
+    /**
+     * Returns whether any of the {@code places} is inside {@code directory}. Always returns false if {@code directory}
+     * contains the whole site.
+     */
     private boolean passesThrough(List<Place> places, Path directory) {
         try {
             Path real = directory.toRealPath();

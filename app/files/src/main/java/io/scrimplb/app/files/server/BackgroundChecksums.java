@@ -16,10 +16,13 @@ import org.jspecify.annotations.Nullable;
  * between steps. Thread-safe; the lock is never held during disk I/O.
  */
 final class BackgroundChecksums {
-    /** Maximum number of unfinished files. A file that finds no room is added by a later request. */
+    /** Maximum number of files waiting for a checksum. Further files are skipped until they are requested again. */
     static final int MAX_PENDING = 64;
 
-    /** Larger files are never read, because a sparse file could otherwise occupy a thread for days. */
+    /**
+     * The size of the largest file that gets a complete checksum. Without a limit, a huge sparse file could occupy a
+     * thread for days.
+     */
     static final long MAX_FILE_BYTES = 64L << 30;
 
     private static final int STEP_BYTES = 512 * 1024;
@@ -28,10 +31,13 @@ final class BackgroundChecksums {
 
     private final Executor disk;
 
-    /** The first job is the one in progress. */
+    /** The unfinished checksum jobs. The first job is in progress. */
     private final Map<Stamp, Job> pending = new LinkedHashMap<>();
 
-    /** Separate from the checksums of small files, which are cheap to compute and must not displace these. */
+    /**
+     * The finished checksums of large files. They are expensive to compute, so they have their own cache, where small
+     * files cannot evict them.
+     */
     private final Map<Stamp, Long> finished = new LinkedHashMap<>(16, 0.75f, true);
 
     private volatile boolean closed;

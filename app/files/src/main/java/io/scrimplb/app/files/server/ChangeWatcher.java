@@ -23,19 +23,25 @@ import org.slf4j.LoggerFactory;
  * Finds out whether files have changed without accessing their file system, which could block. It uses one inotify
  * descriptor for the life of the process, and no thread. Thread-safe; the lock is never held during disk I/O.
  *
- * <p>This class calls the native methods of the JDK's {@code WatchService} directly. The service itself delivers events
- * through a thread, so a request could overtake the news of a deploy, and one hung disk would block that thread for all
- * sites. The kernel, in contrast, queues an event before the call that made the change returns.
+ * <p>This class calls the native methods of the JDK's {@code WatchService} directly. This makes each change visible
+ * immediately. The service itself delivers events later, on a background thread, so a request just after a deployment
+ * could get a stale file. One hung disk would also block that thread for all sites.
  */
 final class ChangeWatcher {
-    /** Half of the smallest default for {@code fs.inotify.max_user_watches}. At this limit, all watches are dropped. */
+    /**
+     * Maximum number of inotify watches. When it is reached, all watches are dropped. The value is half of the smallest
+     * default for {@code fs.inotify.max_user_watches}.
+     */
     static final int MAX_WATCHES = 4096;
 
-    /** File systems that report all changes. Network and FUSE file systems miss the changes that others make. */
+    /**
+     * The file system types on which inotify reports every change. Network and FUSE file systems can change without the
+     * kernel noticing.
+     */
     private static final Set<String> LOCAL_TYPES =
             Set.of("ext2", "ext3", "ext4", "xfs", "btrfs", "zfs", "f2fs", "tmpfs", "overlay", "squashfs", "erofs");
 
-    /** The limits of Linux for the symlinks in a path, and for its length. */
+    /** Linux limits both the number of symlinks in a path and the length of a path. */
     private static final int MAX_LINKS = 40;
 
     private static final int MAX_PATH_BYTES = 4096;
@@ -43,7 +49,10 @@ final class ChangeWatcher {
     /** IN_DELETE_SELF and IN_MOVE_SELF, which report that a file or directory has been replaced. */
     private static final int IDENTITY_EVENTS = 0x400 | 0x800;
 
-    /** Adds IN_MODIFY, IN_ATTRIB, IN_CLOSE_WRITE, IN_MOVED_FROM, IN_MOVED_TO, IN_CREATE and IN_DELETE. */
+    /**
+     * The events that report any change: {@code IDENTITY_EVENTS} plus IN_MODIFY, IN_ATTRIB, IN_CLOSE_WRITE,
+     * IN_MOVED_FROM, IN_MOVED_TO, IN_CREATE and IN_DELETE.
+     */
     private static final int CONTENT_EVENTS = IDENTITY_EVENTS | 0x2 | 0x4 | 0x8 | 0x40 | 0x80 | 0x100 | 0x200;
 
     /** IN_DONT_FOLLOW, IN_MASK_ADD and IN_ONESHOT. A watch ends with its first event, so events cannot pile up. */
@@ -95,8 +104,8 @@ final class ChangeWatcher {
     }
 
     /**
-     * Starts to watch files, their directories up to {@code root}, and the directories and symlinks that lead to {@code
-     * root}. Blocks.
+     * Starts watching {@code files} and their parent directories up to {@code root}. Also watches each directory and
+     * symlink in the path of {@code root} itself. Blocks.
      *
      * @param files the real paths of the files
      * @throws IOException if a change could go unnoticed
@@ -116,7 +125,8 @@ final class ChangeWatcher {
                     throw new IOException("the access rules are in a file that is not watched");
                 }
                 if (Files.exists(rules)) {
-                    // The directory does not report a write through a bind mount or another hard link.
+                    // Watch the file itself. A watch on its directory would miss writes made through a bind mount or
+                    // another hard link.
                     watched.add(rules, CONTENT_EVENTS);
                 }
                 current = current.resolve(name);

@@ -29,9 +29,9 @@ import java.util.function.Consumer;
 import java.util.regex.Pattern;
 
 /**
- * Provides access to an application's directory for one request. It never finds or opens anything outside that
- * directory and those named by {@code follow-links}. The directory is resolved again for each request, so a deployment
- * can replace it or the symlink that points to it. Most methods block.
+ * Provides access to an application's directory for one request. Access is confined to that directory and the
+ * directories listed in {@code follow-links}. The application's directory is resolved again for each request, so a
+ * deployment can replace it or the symlink that points to it. Most methods block.
  *
  * <p>File names are treated as bytes regardless of the process locale, so each character in a path represents one byte.
  */
@@ -43,14 +43,17 @@ final class DocumentRoot {
      */
     private static final Pattern CONFIG_MAP = Pattern.compile("^/\\.\\.[0-9]{4}_[0-9_.]+(?=/)");
 
-    /** The limit of Linux for the number of symlinks in a path. */
+    /** Maximum number of symlinks in a path, as on Linux. */
     private static final int MAX_LINKS = 40;
 
     private final LocalTarget.Directory settings;
     private final Consumer<Problem> refusals;
     private final Path root;
 
-    /** The file that the application consists of, if {@code files} names a file. The root is then its directory. */
+    /**
+     * Present if the {@code files} setting names a single file instead of a directory. The root is then the file's
+     * parent directory.
+     */
     private final Optional<Entry> singleFile;
 
     /**
@@ -74,7 +77,7 @@ final class DocumentRoot {
             return attributes.isDirectory();
         }
 
-        /** Returns where the entry really is. */
+        /** Returns the entry's location, with symlinks resolved. */
         Place place() {
             return isDirectory() ? new Place(real, "", false) : new Place(directoryOf(real), nameOf(real), false);
         }
@@ -94,7 +97,7 @@ final class DocumentRoot {
     }
 
     /**
-     * A name in a directory. No file of that name needs to exist.
+     * A location in the file system, given as a directory and a file name. The file need not exist.
      *
      * @param directory a real path
      * @param name the name, or the empty string for the directory itself
@@ -105,7 +108,7 @@ final class DocumentRoot {
         }
     }
 
-    /** Creates a root that does not report refusals. */
+    /** Creates a document root that does not report why it refuses a path. */
     DocumentRoot(LocalTarget.Directory settings) throws IOException {
         this(settings, refusal -> {});
     }
@@ -113,7 +116,7 @@ final class DocumentRoot {
     /**
      * Resolves the application's directory to its real path.
      *
-     * @param refusals receives the reason when something is refused that the operator may have meant to serve
+     * @param refusals is told why a path was refused, if the cause may be a configuration mistake
      * @throws IOException if the directory is missing or is outside the allowed directories
      */
     DocumentRoot(LocalTarget.Directory settings, Consumer<Problem> refusals) throws IOException {
@@ -129,7 +132,8 @@ final class DocumentRoot {
         BasicFileAttributes attributes = attributes(real);
         this.root = attributes.isRegularFile() ? directoryOf(real) : real;
         this.base = allowed.base(root);
-        // A script is passed to php-fpm by its real name. Other files keep the configured name, which gives their type.
+        // The configured file may be a symlink. For a script, php-fpm gets the name of the link's target. Other files
+        // keep the configured name, because it determines their media type.
         this.singleFile = attributes.isRegularFile()
                 ? Optional.of(
                         new Entry("/" + nameOf(settings.php().isPresent() ? real : directory), real, attributes, base))
@@ -141,7 +145,10 @@ final class DocumentRoot {
         return new DocumentRoot(settings, directory, settings.allowed().forStorage(directory), refusals);
     }
 
-    /** Returns the application's only file, if it has no directory. In that case, {@link #find} finds nothing. */
+    /**
+     * Returns the file to serve if the application consists of a single file. For such an application, {@link #find}
+     * always returns empty.
+     */
     Optional<Entry> singleFile() {
         return singleFile;
     }
@@ -155,7 +162,9 @@ final class DocumentRoot {
         return resolve(root, path);
     }
 
-    /** The inverse of {@link #locate}. The result starts with {@code /..} if the file is outside the root. */
+    /**
+     * Converts a path on disk to a request path. The result starts with {@code /..} if the file is outside the root.
+     */
     String relativize(Path file) {
         return bytesOf(Path.of("/").resolve(root.relativize(file)));
     }
@@ -198,7 +207,10 @@ final class DocumentRoot {
         }
     }
 
-    /** Returns the root or the directory of {@code follow-links} that contains a real path. */
+    /**
+     * Returns the permitted directory that contains {@code real}. This is either the document root or a directory
+     * listed in {@code follow-links}.
+     */
     private Optional<Path> treeOf(Path real) {
         if (real.startsWith(root)) {
             return Optional.of(root);
@@ -228,8 +240,8 @@ final class DocumentRoot {
     }
 
     /**
-     * Returns the places that a path leads through: each symlink on the way, and then the place where the path ends. A
-     * path ends early at a name that is missing or is not a directory.
+     * Follows a request path on disk. Returns the location of each symlink on the way, followed by the final location.
+     * Stops early at a segment that is missing or is not a directory.
      */
     List<Place> trace(String path) throws IOException {
         List<Place> places = new ArrayList<>();
@@ -255,7 +267,10 @@ final class DocumentRoot {
         return places;
     }
 
-    /** Returns the places that lead to an entry. They end at the entry even if a link has changed since it was found. */
+    /**
+     * Returns the location of each symlink on the way to {@code entry}. The last element is always the entry's own
+     * location, even if a symlink has changed since the lookup.
+     */
     List<Place> trace(Entry entry) throws IOException {
         List<Place> places = isLinked(entry) ? trace(entry.path()) : new ArrayList<>();
         places.add(entry.place());
@@ -268,8 +283,8 @@ final class DocumentRoot {
     }
 
     /**
-     * Returns the directory from which a real directory inherits access rules. Nothing is inherited from above the root,
-     * because projects often close their top directory and publish only a subdirectory.
+     * Returns the parent from which {@code directory} inherits access rules. Rules above the document root are ignored,
+     * because projects often deny access to their top directory and publish only a subdirectory.
      */
     Optional<Path> parent(Path directory) {
         return Optional.ofNullable(directory.getParent())

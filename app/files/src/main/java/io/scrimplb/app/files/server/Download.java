@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Sends the remainder of a body. A piece is read only when the client has accepted the previous one, so a slow client
- * occupies no thread and at most one piece of memory. Confined to the call's event loop.
+ * occupies no thread and at most one buffer. Confined to the call's event loop.
  */
 final class Download {
     private final LoopCall call;

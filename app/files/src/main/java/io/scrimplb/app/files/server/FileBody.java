@@ -12,7 +12,7 @@ import java.util.List;
 
 /** The ranges of an open file, with the text that separates them in a multipart response. */
 final class FileBody implements Body {
-    /** Estimated heap use of an open file, and of each part apart from its text. */
+    /** Estimated heap overhead of an open file. The same amount is added for each part of the response. */
     private static final int OVERHEAD_BYTES = 256;
 
     /** A text followed by a range of the file. Either may be empty. */

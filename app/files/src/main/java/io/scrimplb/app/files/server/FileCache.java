@@ -27,24 +27,30 @@ import org.jspecify.annotations.Nullable;
  * Caches the responses for small files that are requested often. All directories of a process share one cache.
  * Thread-safe.
  *
- * <p>A hit never accesses the file system, yet sees each deploy immediately, thanks to a {@link ChangeWatcher}. Watching
- * is worthwhile only for popular files, so the first request for a file merely leaves a note of what to watch. The
- * second request starts watching before it reads anything, and stores its response.
+ * <p>A hit never accesses the file system, yet sees each deploy immediately, thanks to a {@link ChangeWatcher}.
+ * Watching is worthwhile only for popular files, so the first request for a file merely records which paths to watch.
+ * The second request starts watching before it reads anything, and stores its response.
  */
 final class FileCache {
     /** The size of the largest cached body. */
     static final int MAX_FILE_BYTES = 64 * 1024;
 
     /**
-     * How long a response is used unless it is renewed. This keeps its {@code Date} header accurate, and covers the
-     * changes that inotify does not report, such as a new mount.
+     * How long a cached response stays valid without renewal. The short lifetime keeps the {@code Date} header
+     * accurate. It also catches changes that inotify does not report, such as a new mount.
      */
     static final long LIFETIME_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** From this age, a hit has the response renewed in the background, which only checks the attributes of its files. */
+    /**
+     * Once a cached response reaches this age, the next cache hit renews it in the background. Renewal only checks file
+     * attributes.
+     */
     private static final long RENEWAL_NANOS = LIFETIME_NANOS * 3 / 4;
 
-    /** After this many renewals, one request reads the file again while the others still use the cache. */
+    /**
+     * Maximum number of times that a cached response is renewed. One request then reads the file again, while other
+     * requests keep using the cache.
+     */
     private static final int MAX_RENEWALS = 60;
 
     /** The request headers on which a response can depend. */
@@ -214,7 +220,10 @@ final class FileCache {
             return new Response(content.head(), Unpooled.wrappedBuffer(content.body()), null);
         }
 
-        /** Watches the files of a recent response to the same request. Blocks. Call this before reading the disk. */
+        /**
+         * Starts watching the files that were used the last time this request was answered. Must be called before the
+         * files are read again. Blocks.
+         */
         void watch() {
             Entry entry = entries.get(key);
             if (entry != null && beganNanos - entry.readNanos() < 2 * LIFETIME_NANOS) {
@@ -230,8 +239,7 @@ final class FileCache {
         /**
          * Offers a response to the cache before it is sent.
          *
-         * @param sources the file and its compressed copies, which must not have been reached through
-         *     a symlink below the root
+         * @param sources the file and its compressed copies. Their paths within the site must not contain symlinks
          */
         void keep(Response response, List<DocumentRoot.Entry> sources) {
             int status = response.head().status();

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Answers a request that the cache cannot answer. Everything that needs the disk happens in one task on the site's
- * {@link DiskQueue}. The task returns the step that continues the request on its event loop.
+ * {@link DiskQueue}. That task returns a callback, which continues the request on the event loop.
  */
 final class FileRequest {
     private static final LocalReply TOO_MANY_DOWNLOADS =
@@ -49,7 +49,7 @@ final class FileRequest {
         this.request = call.request();
     }
 
-    /** @param lookup the access to the cache, or null if the method is neither GET nor HEAD */
+    /** @param lookup the cache lookup for this request, or null if the method is neither GET nor HEAD */
     void start(FileCache.@Nullable Lookup lookup) {
         Optional<String> path = decodedPath(request.target());
         if (path.isEmpty()) {
@@ -186,11 +186,12 @@ final class FileRequest {
 
     /** Sends the file that a script has named in {@code X-Accel-Redirect}, whatever the method of the request. */
     private void redirectInternally(String target, List<HttpHeader> kept) {
-        // The other headers describe the file, so they must not apply to an error page.
+        // An error page keeps only the script's cookies, because the script's other headers describe the file.
         HttpHeader[] cookies =
                 kept.stream().filter(header -> header.is("Set-Cookie")).toArray(HttpHeader[]::new);
         Optional<String> path = decodedPath(target);
-        // Like nginx, refuse "..", because scripts often append a name from the client to the user's own directory.
+        // Refuse "..", as nginx does. Scripts often append a client-supplied name to a user's directory, and ".." would
+        // escape from that directory.
         if (path.isEmpty() || (RequestPath.decode(withoutQuery(target)) + "/").contains("/../")) {
             logRefusal(target, "it is not a valid absolute path without \"..\"");
             Response.of(404, cookies).begin(call);
@@ -221,7 +222,10 @@ final class FileRequest {
         return new Sending(response);
     }
 
-    /** The step that sends a response. If it cannot run, the disk queue closes it instead. */
+    /**
+     * A callback that sends a response on the event loop. If the loop has shut down, the disk queue calls {@code close}
+     * to free the response.
+     */
     private final class Sending implements Runnable, Closeable {
         private final Response response;
 
@@ -271,7 +275,10 @@ final class FileRequest {
         }
     }
 
-    /** Reports a read error as a problem. A file that is overwritten during its download is not a fault of the disk. */
+    /**
+     * Reports a read error as a problem. Two errors are ignored: an unavailable disk queue, and a file that was
+     * truncated during the download.
+     */
     private void report(IOException cause) {
         if (!(cause instanceof DiskQueue.UnavailableException || cause instanceof EOFException)) {
             site.diskProblem()

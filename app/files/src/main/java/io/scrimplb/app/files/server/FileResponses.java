@@ -96,7 +96,10 @@ final class FileResponses {
         return sources;
     }
 
-    /** Returns whether the response's tag can change although its file does not, which rules out caching. */
+    /**
+     * Returns whether the response has a temporary ETag. Such a response must not be cached, because the ETag can
+     * change while the file stays the same.
+     */
     boolean isProvisional() {
         return provisional;
     }

@@ -18,23 +18,27 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Computes the {@link Validators} of files. Thread-safe.
+ * Computes the ETag and other {@link Validators} of files. Thread-safe.
  *
- * <p>The size and modification time do not identify a version, because reproducible builds give every release the same
- * time. The inode does, but differs between machines that serve the same files. So the ETag contains a checksum.
+ * <p>The ETag contains a checksum. Size and modification time are not enough, because reproducible builds give every
+ * release the same timestamp. Inode numbers are unsuitable because they differ between machines.
  *
- * <p>A request only samples a large file. If its time has a fraction of a second, the time is real and completes the
- * tag. Otherwise, the file has a provisional tag, based on its inode, until {@link BackgroundChecksums} has read it.
+ * <p>For a large file, the checksum initially covers only samples. If the file's timestamp has fractional seconds, it
+ * is assumed to be genuine and is added to the ETag. Otherwise, the file gets a temporary ETag based on its inode,
+ * until {@link BackgroundChecksums} has read the whole file.
  */
 final class FileVersions {
 
     /**
-     * Files up to this size are read completely during a request. Larger files are sampled, which helps on read-only
-     * images, where even the inodes of two releases can be equal.
+     * The size of the largest file whose complete checksum is computed during a request. Larger files are only sampled.
+     * The samples help to distinguish releases on read-only images, where even inode numbers can be equal.
      */
     static final long CHECKSUM_BYTES = 8 << 20;
 
-    /** Maximum number of remembered checksums, and of remembered dates, at about 150 bytes each. */
+    /**
+     * Maximum number of entries in each of the two caches, {@code checksums} and {@code tagsByDate}. An entry takes
+     * about 150 bytes.
+     */
     static final int MAX_CHECKSUMS = 4096;
 
     private static final int BLOCK_BYTES = 16 * 1024;
@@ -43,7 +47,11 @@ final class FileVersions {
     /** Two writes within this period can get the same timestamp, because some file systems round to two seconds. */
     private static final Duration TIMESTAMP_PRECISION = Duration.ofMillis(2_100);
 
-    /** Identifies the contents of a file on this machine. Programs cannot set the time of the last inode change. */
+    /**
+     * Identifies one version of a file on this machine.
+     *
+     * @param changed the inode's change time (ctime). Unlike the modification time, it cannot be set by programs
+     */
     record Stamp(@Nullable Object inode, Instant changed) {
         static Stamp of(Entry entry) throws IOException {
             Map<String, Object> current = Files.readAttributes(entry.real(), "unix:ctime,fileKey");
@@ -55,7 +63,7 @@ final class FileVersions {
     /** A request path with its Last-Modified date. The path is hashed, because clients choose its length. */
     private record DatedPath(int pathHash, long modified) {}
 
-    /** Replaces the tag of a date that several versions have had. */
+    /** Stored instead of an ETag when several versions of a file have had the same Last-Modified date. */
     private static final String AMBIGUOUS = "";
 
     private final InstantSource clock;
@@ -95,7 +103,8 @@ final class FileVersions {
         boolean provisional = sampled && time.getNano() == 0;
         String tag = tag(size, checksum);
         if (provisional) {
-            // The time is mixed with the inode number, which security scanners do not want to see in a tag.
+            // Obscure the inode number by mixing it with the change time. Security scanners warn about ETags that
+            // reveal inode numbers.
             tag += "-"
                     + Long.toHexString(nanos(stamp.changed())
                             ^ Objects.hashCode(entry.attributes().fileKey()));
@@ -103,7 +112,8 @@ final class FileVersions {
             tag += "-" + Long.toHexString(nanos(time));
         }
         long modified = time.getEpochSecond();
-        // The date stays associated with the provisional tag, so that the final tag does not count as a second version.
+        // Keep recording the temporary ETag even after the final ETag is known. Otherwise, the file would appear to
+        // have two versions with the same date.
         boolean timeIsReliable = !Validators.isPlaceholder(modified)
                 && noteVersion(new DatedPath(entry.path().hashCode(), modified), tag);
         Long complete = provisional && settled ? background.request(entry, stamp, size) : null;
@@ -127,8 +137,9 @@ final class FileVersions {
     }
 
     /**
-     * Records a version, and returns whether it is the only one that has been seen with its date. A time that a build
-     * has fixed cannot be recognized otherwise, because it looks like the real times that tar and dpkg restore.
+     * Records a file's ETag, and returns false if the file has had a different ETag with the same date. This detects
+     * builds that give every release the same timestamp. Such a timestamp looks just like a genuine one restored by tar
+     * or dpkg.
      */
     private synchronized boolean noteVersion(DatedPath date, String tag) {
         String known = tagsByDate.get(date);

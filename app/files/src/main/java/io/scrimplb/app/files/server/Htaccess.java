@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  * The unconditional access rules of one or more {@code .htaccess} files. They are combined as in Apache 2.4: a later
  * rule replaces an earlier one, and rules for file names take precedence over rules for whole directories.
  *
- * @param broken whether a file could not be read, which denies everything
+ * @param broken whether an {@code .htaccess} file could not be read. If so, all access is denied
  */
 record Htaccess(List<Rule> rules, boolean broken) {
 
@@ -18,7 +18,10 @@ record Htaccess(List<Rule> rules, boolean broken) {
     /** Maximum number of rules for a directory, including inherited rules. */
     static final int MAX_RULES = 200;
 
-    /** Maximum total {@linkplain NamePattern#size size} of the patterns in those rules. */
+    /**
+     * Maximum total {@linkplain NamePattern#size size} of the patterns in a directory's rules, including inherited
+     * rules.
+     */
     private static final int MAX_PATTERN_SIZE = 32 * 1024;
 
     /** Apache's independent access checks. A request must pass all of them. */
@@ -30,11 +33,16 @@ record Htaccess(List<Rule> rules, boolean broken) {
     /** @param names the file names that the rule applies to, or null for the whole directory */
     record Rule(@Nullable NamePattern names, Check check, boolean denies) {}
 
-    /** Returns the rules that are in effect in a subdirectory whose own file contains {@code inner}. */
+    /**
+     * Returns the effective rules of a subdirectory.
+     *
+     * @param inner the rules in the subdirectory's own {@code .htaccess} file
+     */
     Htaccess with(Htaccess inner) {
         List<Rule> all = new ArrayList<>(rules);
         if (inner.denies("")) {
-            // Unlike in Apache, a parent's exception for certain names does not open a directory that closes itself.
+            // The subdirectory denies all access, so drop inherited rules that allow particular file names. Apache
+            // would keep them.
             all.removeIf(rule -> rule.names() != null && !rule.denies());
         }
         all.addAll(inner.rules);

@@ -22,17 +22,20 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the access rules of an {@code .htaccess} file. A rule that depends on the client or the request is only noted
- * as ignored: it neither closes a directory nor opens a closed one.
+ * Parses the access rules in an {@code .htaccess} file. Rules that depend on the client or the request are reported as
+ * ignored, and neither grant nor deny access.
  */
 final class HtaccessParser {
 
     static final String FILE_NAME = ".htaccess";
 
-    /** Maximum size of a file. Security plugins write block lists of a few thousand lines. */
+    /** Maximum size of an {@code .htaccess} file. Security plugins write block lists of a few thousand lines. */
     static final int MAX_BYTES = 512 * 1024;
 
-    /** Heap limit for parsed files. When it is reached, all are dropped, so that no site can keep others out. */
+    /**
+     * Heap limit for the cache of parsed files. A full cache is cleared completely, so that one site cannot occupy it
+     * permanently.
+     */
     static final int MAX_CACHED_BYTES = 2 * 1024 * 1024;
 
     private static final Cache PARSED = new Cache();
@@ -48,7 +51,7 @@ final class HtaccessParser {
     /** Recognizes the usual ways to write a regular expression that matches every path. */
     private static final Pattern EVERY_PATH = Pattern.compile("\\^?(/\\?)?(\\.|\\(?\\.[*+]\\)?\\$?)?");
 
-    /** @param ignoredLines the numbers of the first lines that restrict access in a way that is not enforced */
+    /** @param ignoredLines the line numbers of the first few unsupported access rules */
     record Result(Htaccess access, List<Integer> ignoredLines) {}
 
     /** Recently parsed files. The key is the file's text, so an entry is never outdated. Thread-safe. */
@@ -68,7 +71,7 @@ final class HtaccessParser {
         }
     }
 
-    /** Who passes a check, from the most to the least restrictive. */
+    /** The clients that an access rule allows. The constants are ordered from most to least restrictive. */
     private enum Audience {
         NOBODY,
         SOME,
@@ -111,8 +114,8 @@ final class HtaccessParser {
     }
 
     /**
-     * Reads the file in {@code directory}, if there is one. The file may be a symlink to any place, as it is in Debian's
-     * packages, so its text must never appear in a message.
+     * Reads the {@code .htaccess} file in {@code directory}, if there is one. Symlinks are followed, because Debian's
+     * packages use them. A symlink could point to a secret file, so messages must never quote the contents.
      *
      * @throws IOException if the file is unreadable or exceeds a limit
      */
@@ -141,7 +144,7 @@ final class HtaccessParser {
         HtaccessParser parser = new HtaccessParser(text, false);
         parser.readSection(null);
         if (parser.skippedLegacy && parser.rules.isEmpty() && parser.ignoredLines.isEmpty()) {
-            // The file has rules only for Apache 2.2, but they still show what its author wants.
+            // The file only has rules for Apache 2.2. Apply them anyway, because they show what the author intended.
             parser = new HtaccessParser(text, true);
             parser.readSection(null);
         }
@@ -170,7 +173,8 @@ final class HtaccessParser {
     }
 
     /**
-     * Reads up to the closing tag of the current block, and returns the audiences of its {@code Require} directives.
+     * Reads up to the closing tag of the current block, and returns which clients each of its {@code Require}
+     * directives allows.
      *
      * @param conditional whether the block applies only to some requests
      */
@@ -201,7 +205,7 @@ final class HtaccessParser {
         String argument = String.join("", words.subList(1, words.size()));
         switch (tag) {
             case "<ifmodule", "<ifversion" -> {
-                // All modules count as loaded, and the version counts as 2.4.
+                // Evaluate the condition as Apache 2.4 would with all modules loaded.
                 boolean legacy = argument.matches("!(mod_)?(authz_|access|version).*|(<|!>).*|=*2\\.[0-2].*");
                 if (legacy ? includeLegacy : !argument.startsWith("!")) {
                     return readBlock(section, conditional);
@@ -302,7 +306,12 @@ final class HtaccessParser {
         return first.compareTo(second) > 0 ? first : second;
     }
 
-    /** Returns who meets all or any of the requirements, or null if there are none. */
+    /**
+     * Combines several {@code Require} directives and returns which clients they allow. Returns null if the list is
+     * empty.
+     *
+     * @param all true if a client must satisfy every directive, false if one is enough
+     */
     private static @Nullable Audience combine(List<Audience> required, boolean all) {
         if (required.isEmpty()) {
             return null;

@@ -119,7 +119,10 @@ final class MediaTypes {
         return of(name).equals("text/html");
     }
 
-    /** Returns whether a file of this name is loaded by a page or a program, which cannot use HTML in its place. */
+    /**
+     * Returns whether the file name denotes an asset, such as a script or an image. An HTML fallback page is no
+     * substitute for a missing asset.
+     */
     static boolean isAsset(String name) {
         return ASSET_TYPE.matcher(of(name)).find();
     }

@@ -12,12 +12,13 @@ import org.jspecify.annotations.Nullable;
 final class NamePattern {
     private static final int MAX_CHARS = 1024;
 
-    /** Maximum number of steps that all patterns together may take for one name. */
+    /** Maximum number of steps for matching one file name, summed over all patterns. */
     private static final int MAX_STEPS = 1_000_000;
 
     /**
-     * Matches everywhere, but asks the name for its length. It is inserted into every branch and loop, so that steps are
-     * counted even where a pattern backtracks without reading a character.
+     * An empty lookahead that is inserted into every branch and loop of a pattern to count matching steps. It always
+     * matches, and makes the regex engine call {@code Name.length()}, which counts a step. This catches even
+     * backtracking that reads no characters.
      */
     private static final String STEP = "(?=)";
 
@@ -75,13 +76,13 @@ final class NamePattern {
         return pattern.pattern().length();
     }
 
-    /** @throws IllegalStateException if the name has used up its steps */
+    /** @throws IllegalStateException if matching this name has exceeded the step limit */
     boolean matches(Name name) {
-        // A lookahead asks for the length only if the bounds are transparent.
+        // Steps are counted in Name.length(), which a lookahead calls only if the bounds are transparent.
         return pattern.matcher(name).useTransparentBounds(true).find();
     }
 
-    /** A file name that counts the steps of the patterns that examine it. */
+    /** Wraps a file name in order to count the steps that the regex engine spends on it. */
     static final class Name implements CharSequence {
         private final String text;
         private int steps;

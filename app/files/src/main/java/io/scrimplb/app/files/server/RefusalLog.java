@@ -9,8 +9,8 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * Logs why a site refuses a link or a directory. Each reason is logged once per period, so that requests for one link
- * neither flood the log nor hide another link. Thread-safe.
+ * Logs why a site refuses to serve a symlink or directory. Each distinct message is logged once per {@code PERIOD}, so
+ * repeated requests neither flood the log nor crowd out other messages. Thread-safe.
  */
 final class RefusalLog implements Consumer<Problem> {
     static final Duration PERIOD = Duration.ofMinutes(1);

@@ -76,7 +76,8 @@ final class Resolver {
         if (root.singleFile().isPresent()) {
             return singleFile(root.singleFile().get());
         }
-        // The rules come before the lookup, so that the answer does not reveal which files a closed directory contains.
+        // Check the access rules first, so that the response does not reveal which files exist in a forbidden
+        // directory.
         Optional<Answer> refusal = refusal(path, root.trace(path));
         if (refusal.isPresent()) {
             return DocumentRoot.isHidden(path) ? NOT_FOUND : refusal.get();
@@ -169,8 +170,9 @@ final class Resolver {
     }
 
     /**
-     * Sends a path such as {@code /contact.php} to the front controller. The missing name is never passed to php-fpm,
-     * which would run the uploaded picture in {@code /picture.jpg/x.php}.
+     * Handles a request for a script that does not exist. The request goes to the front controller, if there is one.
+     * The missing path is never passed to php-fpm: given {@code /picture.jpg/x.php}, php-fpm would run the picture as a
+     * script.
      */
     private Answer missingScript() throws IOException {
         return hasFrontController() ? fallback() : NOT_FOUND;
@@ -228,7 +230,8 @@ final class Resolver {
         if (settings.php().isEmpty() && file.name().endsWith(SCRIPT)) {
             root.report(FilesProblem.PHP_NOT_CONFIGURED.of(settings.label()));
         }
-        // The pages of a single-page application name the scripts of one release, so a stale page would not load.
+        // Make browsers revalidate the HTML of a single-page application. A stale page would refer to scripts from an
+        // old release.
         return isSource(file) ? NOT_FOUND : new StaticFile(file, isSinglePage() && MediaTypes.isPage(file.name()));
     }
 

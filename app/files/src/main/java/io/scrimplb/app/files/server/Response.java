@@ -29,7 +29,10 @@ record Response(EncodedHead head, ByteBuf start, @Nullable Body rest) {
         return new EncodedHead(status, all, length);
     }
 
-    /** Returns a copy of a head from {@link #head} with the current date. */
+    /**
+     * Returns a copy of {@code old} with an updated {@code Date} header. The original must have been created by
+     * {@link #head}.
+     */
     static EncodedHead withCurrentDate(EncodedHead old) {
         return head(old.status(), old.headers().subList(1, old.headers().size()), old.contentLength());
     }
@@ -38,7 +41,7 @@ record Response(EncodedHead head, ByteBuf start, @Nullable Body rest) {
         return new Response(head, Unpooled.EMPTY_BUFFER, null);
     }
 
-    /** Returns a {@link StatusPage}. */
+    /** Returns a response whose body is just the status text. */
     static Response of(int status, HttpHeader... headers) {
         return new Response(StatusPage.head(status, headers), Unpooled.wrappedBuffer(StatusPage.body(status)), null);
     }

@@ -29,7 +29,10 @@ final class ResponseLimits {
 
     private final Map<Kind, Quota> quotas = new ConcurrentHashMap<>();
 
-    /** Counts a response until its call closes. Returns false if there is no room, or if the call has already closed. */
+    /**
+     * Reserves capacity for a response until {@code call} closes. Returns false if the limit has been reached or the
+     * call has already closed.
+     */
     boolean reserve(Kind kind, String application, LoopCall call) {
         Quota quota = quotas.computeIfAbsent(kind, key -> new Quota());
         long client = ClientAddresses.clientKey(call.request().client());

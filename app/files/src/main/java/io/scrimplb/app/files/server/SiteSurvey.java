@@ -18,14 +18,17 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Searches the public directories of a site for {@code scrimp doctor}, starting at the top. It finds access rules that
- * are ignored, unreadable {@code .htaccess} files, and links to directories that are not followed.
+ * Inspects a site's public directories on behalf of {@code scrimp doctor}, starting at the root. Reports ignored access
+ * rules, unreadable {@code .htaccess} files, and directory symlinks that the server refuses to follow.
  */
 final class SiteSurvey {
     static final int MAX_FINDINGS = 50;
     private static final int MAX_NAMES_PER_DIRECTORY = 10_000;
 
-    /** Maximum total length of the paths of all directories, which limits memory. It suffices for about 10,000. */
+    /**
+     * Limits memory use by capping the total length of the directory paths. This is enough for about 10,000
+     * directories.
+     */
     private static final int MAX_PATH_CHARS = 1_000_000;
 
     private final Set<Problem> findings = new LinkedHashSet<>();
@@ -41,7 +44,10 @@ final class SiteSurvey {
         this.resolver = new Resolver(settings, root);
     }
 
-    /** Blocks for up to about {@code limit}. A missing directory has no findings, because it is reported elsewhere. */
+    /**
+     * Inspects a site and returns its problems. Blocks for at most roughly {@code limit}. A missing site directory is
+     * ignored, because another check reports it.
+     */
     static List<Problem> run(LocalTarget.Directory settings, Duration limit) {
         long start = System.nanoTime();
         SiteSurvey survey;

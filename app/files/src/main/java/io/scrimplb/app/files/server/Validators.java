@@ -12,14 +12,18 @@ import java.util.stream.Stream;
  * The ETag and modification time of a file, used to evaluate conditional requests (RFC 9110, 13).
  *
  * @param etag the entity tag, including its quotes
- * @param provisionalTag the tag that this machine uses until it has read a large file, and still accepts afterwards
+ * @param provisionalTag a temporary ETag, used until a large file's checksum is known. Clients may still send it
+ *     afterwards
  * @param modified the modification time in seconds since the epoch
  * @param timeIsReliable false if another version of the file may have the same time, so that only the tag can show that
  *     a client's copy is current
  */
 record Validators(String etag, Optional<String> provisionalTag, long modified, boolean timeIsReliable) {
 
-    /** 2 January 2000. Build tools erase file times by setting a date in 1970, 1980 or 1985, or the start of 2000. */
+    /**
+     * Modification times before 2 January 2000 are treated as placeholders. Reproducible builds use fixed dates in
+     * 1970, 1980 or 1985, or 1 January 2000.
+     */
     private static final long EARLIEST_REAL_SECOND = 946_771_200;
 
     static boolean isPlaceholder(long modified) {
@@ -34,7 +38,8 @@ record Validators(String etag, Optional<String> provisionalTag, long modified, b
         // Clients reject a 206 or 304 response whose tag differs from the tag of their copy.
         String sent = provisionalTag.filter(tag -> isNamedBy(request, tag)).orElse(etag);
         response.add(new HttpHeader("ETag", sent));
-        // Browsers keep a file for a tenth of its age without asking again, which would be years for a placeholder.
+        // Omit Last-Modified if the date is a placeholder such as 1970. Browsers cache a file for a tenth of its age,
+        // which would be years.
         if (!isPlaceholder(modified)) {
             response.add(new HttpHeader("Last-Modified", DateFormatter.format(new Date(modified * 1000))));
         }

@@ -1,10 +1,10 @@
 /**
- * Answers the requests for a directory, on their own event loops.
+ * Serves files from a directory. Each request is handled on the event loop that received it.
  *
- * <p>{@code FileServer} answers from the {@code FileCache} if it can. Otherwise a {@code FileRequest} goes to the site's
- * disk queue, where {@code Resolver} maps the path to a file or script and {@code FileResponses} builds the response.
- * {@code DocumentRoot} is the only class that opens anything in the directory. A {@code Download} sends a body that is
- * too large to be read at once.
+ * <p>{@code FileServer} answers from the {@code FileCache} if it can. Otherwise a {@code FileRequest} goes to the
+ * site's disk queue, where {@code Resolver} maps the path to a file or script and {@code FileResponses} builds the
+ * response. {@code DocumentRoot} is the only class that opens anything in the directory. A {@code Download} sends a
+ * body that is too large to be read at once.
  */
 @NullMarked
 package io.scrimplb.app.files.server;

@@ -82,7 +82,8 @@ public final class BackendChecks {
             if (application.isStopped()) {
                 findings.add(DoctorFinding.APPLICATION_ASLEEP.of(application.name()));
             } else if (application.options().content() != null && !known.contains(application.name())) {
-                // A directory or Unix socket has no port to probe, and would have a problem if it were unusable.
+                // A directory or Unix socket has no port to probe. No problem has been reported for it, so assume that
+                // it works.
                 answering.add(application.name());
             } else if (application.hasPort()
                     && application.protocol().usesTcp()

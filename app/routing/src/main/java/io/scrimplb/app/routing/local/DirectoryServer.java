@@ -9,8 +9,8 @@ import java.util.Optional;
 /** Answers the requests of an application that consists of a directory. Thread-safe. */
 public interface DirectoryServer extends Responder, AutoCloseable {
     /**
-     * Checks the directories and sockets that the application needs, and returns any problem found. This method blocks
-     * for as long as the disk hangs, so applications must not share the thread that calls it.
+     * Checks the directories and sockets that the application needs, and returns any problem found. A hung disk blocks
+     * this method indefinitely, so do not call it on a thread that other applications depend on.
      */
     Optional<Problem> checkPaths();
 

@@ -47,7 +47,7 @@ final class PortServer {
     private final Loop loop = loops.loops().get(0);
     private final Gate gate;
 
-    /** Created on the event loop for the first connection to a directory. */
+    /** Serves HTTP for directories. Created on the event loop when first needed. */
     private @Nullable ResponderListener http;
 
     PortServer(LocalApplications.Admission admission, LocalEndpoint.Finder endpoints) {
@@ -84,7 +84,10 @@ final class PortServer {
         return channel;
     }
 
-    /** Adds a handler for accept failures. It must follow Netty's acceptor, which pauses for a second after a failure. */
+    /**
+     * Adds a handler for accept failures. In the pipeline, it must come after Netty's acceptor, which pauses for a
+     * second after a failure.
+     */
     private static void reportFailures(Channel channel, Consumer<Throwable> failed) {
         channel.pipeline().addLast(new ChannelInboundHandlerAdapter() {
             @Override

@@ -41,7 +41,10 @@ import org.jspecify.annotations.Nullable;
  * called concurrently. The other methods are thread-safe and take no lock.
  */
 final class ServedTargets implements LocalEndpoint.Finder {
-    /** How long an old target is still served after a change, so that load balancers can learn about the new target. */
+    /**
+     * How long an application's previous directory or socket is still served after a change. This gives load balancers
+     * time to learn of the change.
+     */
     private static final Duration LINGER = Duration.ofSeconds(10);
 
     private static final Duration CHECK_INTERVAL = Duration.ofSeconds(3);
@@ -49,12 +52,15 @@ final class ServedTargets implements LocalEndpoint.Finder {
     /** Interval between attempts to reach a stopped application. */
     private static final Duration STOPPED_INTERVAL = Duration.ofMillis(100);
 
-    /** How long a check may delay the next one. Checks therefore share a thread unless a disk is slow. */
+    /**
+     * How long to wait for one path check before starting the next check on another thread. Unless a disk is slow, one
+     * thread is enough for all checks.
+     */
     private static final long CHECK_WAIT_MILLIS = 50;
 
     private static final long IDLE_THREAD_SECONDS = 10;
 
-    /** The time for examining all directories. It is shorter than the time for which {@code scrimp doctor} waits. */
+    /** The time limit for examining all directories. It must be shorter than the timeout of {@code scrimp doctor}. */
     private static final Duration EXAMINATION_TIME = Duration.ofSeconds(6);
 
     private final Predicate<String> isHeld;
@@ -77,7 +83,7 @@ final class ServedTargets implements LocalEndpoint.Finder {
     /** All targets by port number, including old targets that are about to close. */
     private final Map<Integer, Target> open = new ConcurrentHashMap<>();
 
-    /** The labels of the open targets, by the text of their addresses. */
+    /** Maps the address of each open directory or socket to its display name. */
     private final Map<String, String> labels = new ConcurrentHashMap<>();
 
     ServedTargets(
@@ -143,7 +149,9 @@ final class ServedTargets implements LocalEndpoint.Finder {
         return labels.getOrDefault(address, address);
     }
 
-    /** Examines the directories one after another. Each may use its share of the remaining time. */
+    /**
+     * Examines the directories one after another. The remaining time is divided among the directories that are left.
+     */
     List<Problem> examine() {
         long end = System.nanoTime() + EXAMINATION_TIME.toNanos();
         List<Problem> findings = new ArrayList<>();
@@ -190,8 +198,8 @@ final class ServedTargets implements LocalEndpoint.Finder {
         private volatile boolean faulty;
 
         /**
-         * Whether the application was deliberately stopped or still starting at the last check. The faults of that time must
-         * not count once it has started.
+         * Whether the application was deliberately stopped or still starting at the last check. If so, failures are
+         * ignored until the next check.
          */
         private volatile boolean excused;
 
@@ -235,7 +243,8 @@ final class ServedTargets implements LocalEndpoint.Finder {
                 try {
                     disk.submit(this::check).get(CHECK_WAIT_MILLIS, TimeUnit.MILLISECONDS);
                 } catch (TimeoutException slowDisk) {
-                    // The check keeps its thread, and schedules the next check when it has finished.
+                    // Stop waiting. The check continues on its own thread, and schedules the next check when it
+                    // finishes.
                 } catch (InterruptedException e) {
                     Thread.currentThread().interrupt();
                 } catch (ExecutionException e) {

@@ -38,8 +38,8 @@ final class SocketEndpoint implements ServedEndpoint, UnixEndpoint {
     private final Runnable stoppedOrStarted;
 
     /**
-     * The attempts that wait for their turn. Each belongs to a request or session that the proxy has admitted within its
-     * limits, and is removed when its connect timeout expires.
+     * The queued connection attempts. The proxy's limits on requests and sessions bound the size of this queue. An
+     * attempt is removed when its connect timeout expires.
      */
     private final Queue<Attempt> waiting = new ConcurrentLinkedQueue<>();
 
@@ -137,7 +137,10 @@ final class SocketEndpoint implements ServedEndpoint, UnixEndpoint {
         }
     }
 
-    /** Makes a test connection only if the application was last seen stopped, because the application may log it. */
+    /**
+     * Checks the socket. Test connections may clutter the application's log, so one is made only if the application
+     * appears to have stopped.
+     */
     @Override
     public Optional<Problem> checkPaths() {
         Optional<Problem> fault = UnixSockets.check(socket.path(), socket.allowed());

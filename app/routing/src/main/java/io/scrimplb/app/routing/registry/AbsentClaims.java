@@ -10,21 +10,26 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Keeps the queue positions of applications that are expected back, because either their backend or this load balancer
- * is restarting. An application that returns resumes its position, so the order of arrival after a restart does not
- * decide who gets a route. An absent claim does not keep anyone from using the route in the meantime. Not thread-safe.
+ * Remembers the priority of route claims while their applications are absent, because a backend or this load balancer
+ * is restarting. Not thread-safe.
+ *
+ * <p>Applications that claim the same route form a queue. A returning application regains its position in the queue, so
+ * the startup order does not decide who gets the route. Other applications may use the route in the meantime.
  */
 final class AbsentClaims {
-    /** Whether the port and host were using the protocol of a claim. */
+    /** Whether a claim's protocol was in use on its port and host when the claim was recorded. */
     enum Standing {
         HOLDER,
-        /** The protocol was in use, but only because the holders were absent. */
+        /**
+         * The claim's protocol was in use only temporarily, while an application that needs another protocol was
+         * absent.
+         */
         STAND_IN,
         WAITING
     }
 
     /**
-     * One claim, as it was when its application was last present.
+     * The last known route claim of an absent application.
      *
      * @param restored whether the claim was saved by an earlier run of the load balancer
      */
@@ -71,8 +76,8 @@ final class AbsentClaims {
         }
 
         /**
-         * Returns whether a new, conflicting claim counts as a deliberate replacement of this claim. A restored claim
-         * is not replaced during startup, because the newcomer may merely have been read first.
+         * Returns whether the conflicting claim {@code newcomer} permanently replaces this claim. A claim restored from
+         * disk is never replaced during startup, because its application may simply not have been announced yet.
          */
         boolean yieldsTo(RouteClaim newcomer, Uptime now) {
             return (!restored || now.sinceStart().compareTo(STARTUP) >= 0)
@@ -81,12 +86,12 @@ final class AbsentClaims {
         }
     }
 
-    /** How long the sources that are running may take to report their applications after a restart. */
+    /** How long backends and other sources have to announce their applications after this load balancer restarts. */
     private static final Duration STARTUP = Duration.ofMinutes(1);
 
     private final Map<String, List<Entry>> byHost = new HashMap<>();
 
-    /** The number of entries that held a port, by protocol and port number. */
+    /** For each protocol and port number, counts the claims of absent applications that were being served there. */
     private final Map<Map.Entry<Route.Kind, Integer>, Integer> holders = new HashMap<>();
 
     private int restored;
@@ -148,7 +153,7 @@ final class AbsentClaims {
         }
     }
 
-    /** Returns whether an absent application held {@code port} with a protocol that excludes {@code kind}. */
+    /** Returns whether an absent application was using {@code port} for a protocol that conflicts with {@code kind}. */
     boolean holdsAgainst(PortUsage port, Route.Kind kind) {
         for (Route.Kind other : Route.Kind.values()) {
             if (port.excludes(kind, other)
@@ -159,7 +164,10 @@ final class AbsentClaims {
         return false;
     }
 
-    /** Returns whether an absent application held {@code host} with a protocol other than that of {@code claim}. */
+    /**
+     * Returns whether {@code claim} conflicts with an absent application that used the same host and port for a
+     * different protocol.
+     */
     boolean holdsAgainst(String host, RouteClaim claim) {
         for (Entry entry : at(host)) {
             if (entry.heldPort()

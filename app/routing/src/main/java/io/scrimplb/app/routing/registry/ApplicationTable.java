@@ -149,7 +149,8 @@ final class ApplicationTable {
     }
 
     /**
-     * Decides which versions of each application get requests, and which endpoints are excluded for their filters.
+     * Decides which versions of each application get requests, and which endpoints are excluded because their filters
+     * conflict.
      */
     void planVersions(RolloutInput input) {
         // Plan the rollouts twice. The first pass determines which version's filters apply. Endpoints with different

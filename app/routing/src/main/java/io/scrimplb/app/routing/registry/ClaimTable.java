@@ -125,7 +125,10 @@ final class ClaimTable {
         apply(new Change(application, true, after, ++sequence), before);
     }
 
-    /** Returns whether {@code application} claims a route on {@code host}, or is expected back there. */
+    /**
+     * Returns whether {@code application} claims a route on {@code host}. A claim remembered during a restart also
+     * counts.
+     */
     boolean isClaimedBy(String application, String host) {
         return Stream.concat(at(host).stream(), absent.at(host).stream().map(AbsentClaims.Entry::claim))
                 .anyMatch(claim -> claim.claimant().application().equals(application));
@@ -136,8 +139,8 @@ final class ClaimTable {
     }
 
     /**
-     * Returns the claims on {@code host} in the order that they would have if all absent applications were back. An
-     * application is thus not mistaken for a latecomer while its backend restarts.
+     * Returns the claims on {@code host}, highest priority first. An absent application is sorted by its original
+     * priority, so that it does not look like a newcomer while its backend restarts.
      */
     List<RouteClaim> bySeniority(String host) {
         if (absent.at(host).isEmpty()) {
@@ -163,9 +166,11 @@ final class ClaimTable {
     }
 
     /**
-     * Returns the claims in the form that {@link #restore} reads. Uncontested claims are included, because a competitor
-     * may be added while the load balancer is stopped. If space runs out, the operator's claims take precedence over
-     * those of tenants, and within each group contested claims come first.
+     * Serializes the claims for {@link #restore}. Even claims without a competitor are saved, because a competitor may
+     * appear while the load balancer is stopped.
+     *
+     * <p>If space runs out, the operator's claims are saved before tenants' claims. Within each group, claims with a
+     * competitor come first.
      */
     String toText() {
         List<AbsentClaims.Entry> entries = absent.all();
@@ -210,7 +215,10 @@ final class ClaimTable {
         return new AbsentClaims.Entry(host, claim, standing, false);
     }
 
-    /** Reserves the queue positions that an earlier run has saved. All new claims queue behind them. */
+    /**
+     * Restores the order of the route claims that were saved before a restart. New claims are ordered after the
+     * restored claims.
+     */
     void restore(String text) {
         List<AbsentClaims.Entry> entries =
                 text.lines().map(AbsentClaims.Entry::parse).toList();
@@ -222,7 +230,7 @@ final class ClaimTable {
         }
     }
 
-    /** Returns whether any claim of the previous run has not been made again. */
+    /** Returns whether any claim restored from disk is still waiting for its application to return. */
     boolean hasRestored() {
         return absent.hasRestored();
     }
@@ -246,7 +254,12 @@ final class ClaimTable {
         }
     }
 
-    /** Returns whether one backend defines both applications for the owner {@code rights}. */
+    /**
+     * Returns whether the application named {@code file} takes priority over the application named {@code container}.
+     * This requires that one backend defines both, in a file and in container labels respectively.
+     *
+     * @param rights identifies the tenant or operator that must own both applications
+     */
     boolean prefersFile(String file, String container, Claims rights) {
         return filePriorities.values().stream()
                 .anyMatch(priority -> rights.equals(priority.files().get(file))
@@ -254,7 +267,7 @@ final class ClaimTable {
     }
 
     /**
-     * Lets each backend's application files win over its containers when both request the same path.
+     * Resolves path conflicts within each backend. An application defined in a file takes priority over a container.
      */
     void moveFilesForward() {
         if (shared) {
@@ -268,8 +281,8 @@ final class ClaimTable {
     }
 
     /**
-     * Lets each backend's application files win over its containers when they need different protocols. This is part of
-     * every assignment, so that a restart never finds a conflict that is still to be decided.
+     * Resolves protocol conflicts within each backend. An application defined in a file takes priority over a
+     * container. This runs whenever routes are assigned, so that no conflict is left unresolved at a restart.
      */
     void preferProtocolsOfFiles() {
         for (FilePriority priority : filePriorities.values()) {
@@ -404,7 +417,10 @@ final class ClaimTable {
             }
         }
 
-        /** Keeps the positions of claims that have lost their endpoints, for as long as their routes are remembered. */
+        /**
+         * Records the priority of claims that have lost their endpoints, so that the application can regain it later. A
+         * record is dropped when its routes are no longer reserved.
+         */
         private void recordDepartures(String host, List<RouteClaim> before, List<RouteClaim> after) {
             for (AbsentClaims.Entry entry : absent.at(host)) {
                 RouteClaim former = entry.claim();
@@ -432,7 +448,10 @@ final class ClaimTable {
             }
         }
 
-        /** Ends the absence of a claim that has returned, or of the claims that a new claim replaces. */
+        /**
+         * Updates the records of absent applications when {@code claim} arrives. A returning application regains its
+         * former position. A new claim may instead replace the absent claims that it conflicts with.
+         */
         private void recordArrival(String host, RouteClaim claim) {
             boolean isNew = claim.claimant().sequence() == sequence;
             if (isNew) {
@@ -453,7 +472,9 @@ final class ClaimTable {
             }
         }
 
-        /** Lets a new application keep a port that it has taken while the holders of that port were absent. */
+        /**
+         * Lets a new application keep a port whose previous users are absent, by discarding their conflicting claims.
+         */
         void replaceAbsentPortHolders() {
             for (RouteClaim claim : newcomers) {
                 PortUsage port = port(claim);

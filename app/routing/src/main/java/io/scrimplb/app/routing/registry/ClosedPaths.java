@@ -280,8 +280,9 @@ final class ClosedPaths {
             if (!sameName && !definition.closes() && rivals(key).isWaiting(definition.name())) {
                 continue;
             }
-            // A protected successor gets the routes anyway. Dropping the record would hand them to an unprotected
-            // application that has waited longer, as soon as a restart makes the successor announce itself again.
+            // The new application is protected too, so it gets the routes even if we keep the old record. Keep the
+            // record while it excludes other applications. Otherwise, an unprotected application could take the routes
+            // when the new application restarts.
             if (!sameName && definition.closes() && holdsBackOthers(key, definition.name(), hosts)) {
                 continue;
             }
@@ -295,7 +296,10 @@ final class ClosedPaths {
         }
     }
 
-    /** Returns whether the record of {@code key} excludes an application that still claims one of the hosts. */
+    /**
+     * Returns whether any of the {@code hosts} is still claimed by an application that must not take over from
+     * {@code key}. The application {@code successor} is ignored.
+     */
     private boolean holdsBackOthers(Key key, String successor, List<String> hosts) {
         return rivals(key).waitingApplications().stream()
                 .filter(rival -> !rival.equals(successor))
@@ -325,8 +329,10 @@ final class ClosedPaths {
     }
 
     /**
-     * Returns the rivals of a container, except the application files of its own machine. Such a file wins the route,
-     * even if it was recorded as waiting by an older release or before it moved to that machine.
+     * Returns the competitors that must not take over a container's routes.
+     *
+     * <p>Applications defined in files on the container's machine are left out, because files take priority over
+     * containers. Such an application may have been listed by an older release, or while it ran on another machine.
      */
     private Rivals withoutPreferredFiles(ClosedPath entry) {
         Rivals rivals = entry.rivals();
@@ -862,7 +868,7 @@ final class ClosedPaths {
                 : application.rememberedUntil(REPORT_AFTER);
     }
 
-    /** Returns when the next delayed warning about blocked routes is due. Call {@link #findings} again at that time. */
+    /** Returns when the next delayed warning about blocked routes is due. Call {@code problems} again at that time. */
     Optional<Uptime> nextReport(Collection<RegisteredApplication> leftovers, Moment now) {
         return leftovers.stream()
                 .filter(application -> entries.containsKey(application.name()))

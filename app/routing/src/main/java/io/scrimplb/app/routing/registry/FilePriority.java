@@ -7,8 +7,7 @@ import java.util.Set;
 
 /**
  * Says which of a backend's applications are defined in files and which by container labels. If both kinds request the
- * same route, the file wins. Both maps are keyed by application name, and hold the rights of the tenant or operator
- * that runs it.
+ * same route, the file wins. Both maps associate an application's name with its owner's rights.
  *
  * @param hosts the hosts that the containers request
  */

@@ -109,7 +109,10 @@ public final class Plan {
         return routes;
     }
 
-    /** Returns a supplier of the text for {@link Registry#restoreClaims}. Any thread may call the supplier. */
+    /**
+     * Returns a supplier that serializes the route claims, so that {@link Registry#restoreClaims} can restore them
+     * after a restart. Any thread may call the supplier.
+     */
     public Supplier<String> claimsToSave() {
         return applications.claims()::toText;
     }

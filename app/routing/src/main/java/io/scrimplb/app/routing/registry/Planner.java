@@ -350,7 +350,10 @@ public final class Planner {
                                 endpoint -> isLongAgo(applications.unreachable().get(endpoint)));
     }
 
-    /** Returns when the applications of the previous run that have not returned lose their positions in the queues. */
+    /**
+     * Returns when the route claims restored from disk expire. An application that has not returned by then loses its
+     * priority.
+     */
     private Optional<Uptime> restoredClaimsEnd() {
         return applications.claims().hasRestored()
                 ? Optional.of(Uptime.START.plus(policy.retention().rememberFor()))

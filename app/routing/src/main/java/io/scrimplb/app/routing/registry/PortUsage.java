@@ -37,7 +37,10 @@ final class PortUsage {
     private Route.Kind use = Route.Kind.HTTP;
     /** The application that determined this port's protocol, or null if the port is unused. */
     private @Nullable Claimant holder;
-    /** The claim of a former holder that has returned. It gets the port back as soon as its request is admitted. */
+    /**
+     * The claim of an application that used this port before a restart and has now returned. The application regains
+     * the port as soon as its claim is accepted.
+     */
     private @Nullable RouteClaim returned;
 
     /**
@@ -137,8 +140,8 @@ final class PortUsage {
     }
 
     /**
-     * Switches the port and {@code host} back to the protocol of an application that held them before a restart. An
-     * application of a higher rank is never affected. The caller must settle the host and the port afterwards.
+     * Restores the protocol of this port and of {@code host} when their previous application returns after a restart.
+     * Never displaces a higher-ranked application. Afterwards, call {@code settle} for both the host and the port.
      *
      * @param claims all claims on the host in order of priority
      */
@@ -159,7 +162,7 @@ final class PortUsage {
         }
     }
 
-    /** Returns whether the applications that held this port are absent, and their protocol has not returned. */
+    /** Returns whether this port would switch to another protocol if its absent applications returned. */
     boolean awaitsHolder(AbsentClaims absent) {
         return absent.holdsAgainst(this, returned == null ? use : returned.kind());
     }
@@ -279,7 +282,8 @@ final class PortUsage {
      * example, if a container uses this port for raw TCP and a file requests it for HTTP, the port switches to HTTP.
      * Each of the containers' hosts can likewise switch between TLS termination and passthrough.
      *
-     * @param absent counted as if they were present, so that a file gains nothing from another application's restart
+     * @param absent the claims of restarting applications. They still count, so that a restart does not change the
+     *     outcome
      */
     void preferFiles(FilePriority priority, Function<String, List<RouteClaim>> claimsAt, AbsentClaims absent) {
         if (isInUse() && !policy.isHttpOnly(port)) {
@@ -333,7 +337,10 @@ final class PortUsage {
         }
     }
 
-    /** Returns whether an absent application of another machine, not outranked by {@code file}, claims this port. */
+    /**
+     * Returns whether an absent application from another machine claims this port. Applications ranked below
+     * {@code file} are ignored.
+     */
     private boolean awaitsThirdParty(FilePriority priority, Claimant file, List<AbsentClaims.Entry> absent) {
         return absent.stream()
                 .filter(entry -> entry.claim().listenPort().equals(port))

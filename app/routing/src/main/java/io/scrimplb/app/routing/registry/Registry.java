@@ -140,7 +140,8 @@ public final class Registry {
     }
 
     private void reportClaims(Plan next) {
-        // While the routes of tenants are withheld, the plan does not show which tenant holds a port.
+        // Do not report the claims while tenants are waiting for startup to end. Until then, the plan does not show
+        // which tenant owns each port.
         if (claimsListener != null
                 && next.routes() != reportedRoutes
                 && !(next.policy().limitedWait() && applications().claims().hasLimitedClaims())) {
@@ -149,7 +150,7 @@ public final class Registry {
         }
     }
 
-    /** @param listener receives each plan whose {@link Plan#claimsToSave} may have changed */
+    /** @param listener called with the new plan whenever the route claims may need to be saved again */
     public void onClaimsChanged(Consumer<Plan> listener) {
         claimsListener = listener;
     }

@@ -143,7 +143,8 @@ final class RouteAssignment {
                         new EarlierRoutes(port.number(), before.getOrDefault(port.number(), List.of()))));
         assignment.settlePorts();
         claims.preferProtocolsOfFiles();
-        // A tenant's file may have changed the protocol of a port, which then needs a new holder.
+        // Assign the ports again, because giving priority to a tenant's application file may have changed a port's
+        // protocol.
         assignment.settlePorts();
         claims.hosts().forEach(assignment::assign);
         Stream.concat(assignment.logins.hosts().stream(), tokens.domains().stream())
@@ -304,8 +305,8 @@ final class RouteAssignment {
         List<RouteClaim> admitted =
                 onHost.stream().filter(claim -> refusal(host, claim).isEmpty()).toList();
         if (admitted.size() < onHost.size() && !limitedWait) {
-            // Rejected claims must not influence whether TLS is terminated for the host. Claims that only wait
-            // for the end of startup keep their influence.
+            // Decide again whether to terminate TLS for the host, this time ignoring rejected claims. This is skipped
+            // during startup, when tenants' claims are rejected only temporarily.
             onHost.stream().map(claims::port).distinct().forEach(port -> port.settle(host, admitted));
         }
         for (RouteClaim claim : onHost) {

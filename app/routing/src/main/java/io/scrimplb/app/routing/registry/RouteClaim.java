@@ -29,7 +29,10 @@ record RouteClaim(int port, Route.Kind kind, List<String> paths, Claimant claima
                 && claimant.rights().equals(other.claimant.rights());
     }
 
-    /** Returns whether this claim stands for {@code former} now that the application has no endpoints. */
+    /**
+     * Returns whether this claim is the reservation that replaced {@code former} when the application lost its
+     * endpoints.
+     */
     boolean remembers(RouteClaim former) {
         return port == former.port
                 && kind == former.kind
@@ -39,7 +42,7 @@ record RouteClaim(int port, Route.Kind kind, List<String> paths, Claimant claima
                 && claimant.rights().equals(former.claimant.rights());
     }
 
-    /** Returns whether this claim has the same application and the same position in the queue as {@code former}. */
+    /** Returns whether this claim continues {@code former}, with the same application, port, protocol and priority. */
     boolean resumes(RouteClaim former) {
         return port == former.port && kind == former.kind && claimant.compareTo(former.claimant) == 0;
     }

@@ -36,7 +36,7 @@ final class Sources {
      * backend merely disappears, its routes stay reserved for a while.
      */
     enum Ending {
-        /** A user has deleted it. */
+        /** A user has deleted the backend or lease. */
         DELETED,
         /** The credential of the backend or lease is no longer valid. */
         REVOKED

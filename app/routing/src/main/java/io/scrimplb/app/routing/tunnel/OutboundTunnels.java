@@ -47,7 +47,7 @@ public final class OutboundTunnels implements AutoCloseable {
     private final Worker worker = Worker.named("own-tunnels");
     private final TunnelAgent agent;
 
-    /** Created on the tunnel thread for the first stream to a directory. */
+    /** Serves HTTP for directories. Created on the tunnel thread when first needed. */
     private @Nullable ResponderListener directories;
 
     /** The addresses of the load balancers in the cluster, by member ID. Guarded by {@code this}. */

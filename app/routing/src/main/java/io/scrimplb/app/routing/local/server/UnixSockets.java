@@ -42,7 +42,7 @@ public final class UnixSockets {
     /** The longest socket path that Linux accepts. Netty would silently truncate a longer path. */
     private static final int MAX_PATH_BYTES = 107;
 
-    /** How often a connection is attempted again while its path {@linkplain #isChanging keeps changing}. */
+    /** Maximum number of connection retries while the socket's path {@linkplain #isChanging keeps changing}. */
     public static final int MAX_RETRIES = 30;
 
     private static final long RETRY_MILLIS = 70;
