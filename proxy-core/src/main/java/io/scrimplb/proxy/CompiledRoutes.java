@@ -10,6 +10,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -142,18 +143,43 @@ final class CompiledRoutes {
         int start = 0;
         int beforeEnd = before.size();
         int afterEnd = after.size();
-        while (start < beforeEnd && start < afterEnd && before.get(start).equals(after.get(start))) {
+        while (start < beforeEnd && start < afterEnd && Objects.equals(before.get(start), after.get(start))) {
             start++;
         }
         while (beforeEnd > start
                 && afterEnd > start
-                && before.get(beforeEnd - 1).equals(after.get(afterEnd - 1))) {
+                && Objects.equals(before.get(beforeEnd - 1), after.get(afterEnd - 1))) {
             beforeEnd--;
             afterEnd--;
         }
-        Map<String, List<RouteSpec>> removed = byHost(before.subList(start, beforeEnd));
+        // String keys keep the hash maps fast even if an attacker chooses names with colliding hashes.
+        Map<String, List<RouteSpec>> removed = new HashMap<>();
+        Map<String, List<RouteSpec>> added = new HashMap<>();
+        int old = start;
+        int now = start;
+        // Each host's routes are collected from its first difference on. This works for lists in any order, but is
+        // fastest if they are sorted by host.
+        while (old < beforeEnd && now < afterEnd) {
+            RouteSpec route = before.get(old);
+            if (Objects.equals(route, after.get(now))
+                    && !removed.containsKey(route.host())
+                    && !added.containsKey(route.host())) {
+                old++;
+                now++;
+            } else if (route.host().compareTo(after.get(now).host()) <= 0) {
+                addByHost(removed, before.get(old++));
+            } else {
+                addByHost(added, after.get(now++));
+            }
+        }
+        while (old < beforeEnd) {
+            addByHost(removed, before.get(old++));
+        }
+        while (now < afterEnd) {
+            addByHost(added, after.get(now++));
+        }
         Set<String> different = new HashSet<>();
-        byHost(after.subList(start, afterEnd)).forEach((host, routes) -> {
+        added.forEach((host, routes) -> {
             if (!routes.equals(removed.remove(host))) {
                 different.add(host);
             }
@@ -162,16 +188,8 @@ final class CompiledRoutes {
         return different;
     }
 
-    /**
-     * Groups routes by host. String keys keep the hash map fast even if an attacker chooses names with colliding
-     * hashes.
-     */
-    private static Map<String, List<RouteSpec>> byHost(List<RouteSpec> routes) {
-        Map<String, List<RouteSpec>> hosts = new HashMap<>();
-        for (RouteSpec route : routes) {
-            hosts.computeIfAbsent(route.host(), host -> new ArrayList<>(1)).add(route);
-        }
-        return hosts;
+    private static void addByHost(Map<String, List<RouteSpec>> hosts, RouteSpec route) {
+        hosts.computeIfAbsent(route.host(), host -> new ArrayList<>(1)).add(route);
     }
 
     private Set<String> listenersOnlyOneHas(Set<String> httpListeners) {

@@ -41,6 +41,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class CompiledUpstreams {
     private final UpstreamCompiler compiler;
+    private final List<UpstreamSpec> specs;
     private final Map<String, Upstream> byName;
 
     /**
@@ -60,6 +61,7 @@ final class CompiledUpstreams {
 
     private CompiledUpstreams(
             UpstreamCompiler compiler,
+            List<UpstreamSpec> specs,
             Map<String, Upstream> byName,
             Map<String, UpstreamSpec> equalSpecs,
             Map<EndpointTlsSpec, EndpointTlsContexts> contexts,
@@ -68,6 +70,7 @@ final class CompiledUpstreams {
             List<Endpoint> removed,
             @Nullable CompiledUpstreams before) {
         this.compiler = compiler;
+        this.specs = specs;
         this.equalSpecs = equalSpecs;
         this.byName = Collections.unmodifiableMap(byName);
         this.contexts = contexts;
@@ -80,11 +83,16 @@ final class CompiledUpstreams {
     static CompiledUpstreams none(
             int loops, TlsContextFactory tlsContexts, EndpointTokens tokens, LocalEndpoint.Finder local) {
         UpstreamCompiler compiler = new UpstreamCompiler(loops, tlsContexts, tokens, new ClientRates(), local);
-        return new CompiledUpstreams(compiler, Map.of(), Map.of(), Map.of(), List.of(), Set.of(), List.of(), null);
+        return new CompiledUpstreams(
+                compiler, List.of(), Map.of(), Map.of(), Map.of(), List.of(), Set.of(), List.of(), null);
     }
 
     @SuppressWarnings("ReferenceEquality")
     CompiledUpstreams next(List<UpstreamSpec> wanted) {
+        if (wanted.equals(specs)) {
+            return new CompiledUpstreams(
+                    compiler, wanted, byName, equalSpecs, contexts, problems, Set.of(), List.of(), this);
+        }
         Map<String, Upstream> next = new HashMap<>(wanted.size() * 2);
         Map<String, UpstreamSpec> nextEqualSpecs = new HashMap<>();
         Map<EndpointTlsSpec, EndpointTlsContexts> known = new HashMap<>(contexts);
@@ -126,7 +134,7 @@ final class CompiledUpstreams {
                 }
             });
         }
-        return new CompiledUpstreams(compiler, next, nextEqualSpecs, used, found, different, gone, this);
+        return new CompiledUpstreams(compiler, wanted, next, nextEqualSpecs, used, found, different, gone, this);
     }
 
     private static void collectRemoved(@Nullable Upstream before, @Nullable Upstream now, List<Endpoint> removed) {

@@ -34,7 +34,7 @@ final class AbsentClaims {
      * @param restored whether the claim was saved by an earlier run of the load balancer
      */
     record Entry(String host, RouteClaim claim, Standing standing, boolean restored) {
-        /** Parses the result of {@link #toLine}, and throws a runtime exception if the line is damaged. */
+        /** Parses the result of {@link #appendTo}, and throws a runtime exception if the line is damaged. */
         static Entry parse(String line) {
             List<String> fields = List.of(line.split("\t", -1));
             // Rights are not saved. The claim grants nothing until the application returns with verified rights.
@@ -52,19 +52,21 @@ final class AbsentClaims {
             return new Entry(fields.get(7), claim, Standing.valueOf(fields.get(6)), true);
         }
 
-        String toLine() {
+        /** Appends this entry as one line of tab-separated fields. */
+        void appendTo(StringBuilder text) {
             Claimant claimant = claim.claimant();
-            return String.join(
-                    "\t",
-                    claimant.application(),
-                    claimant.rank().name(),
-                    Long.toString(claimant.sequence()),
-                    Long.toString(claimant.promotedFrom()),
-                    Integer.toString(claim.port()),
-                    claim.kind().name(),
-                    standing.name(),
-                    host,
-                    String.join("\t", claim.paths()));
+            text.append(claimant.application()).append('\t');
+            text.append(claimant.rank().name()).append('\t');
+            text.append(claimant.sequence()).append('\t');
+            text.append(claimant.promotedFrom()).append('\t');
+            text.append(claim.port()).append('\t');
+            text.append(claim.kind().name()).append('\t');
+            text.append(standing.name()).append('\t');
+            text.append(host);
+            for (String path : claim.paths()) {
+                text.append('\t').append(path);
+            }
+            text.append('\n');
         }
 
         boolean heldPort() {
@@ -155,6 +157,9 @@ final class AbsentClaims {
 
     /** Returns whether an absent application was using {@code port} for a protocol that conflicts with {@code kind}. */
     boolean holdsAgainst(PortUsage port, Route.Kind kind) {
+        if (holders.isEmpty()) {
+            return false;
+        }
         for (Route.Kind other : Route.Kind.values()) {
             if (port.excludes(kind, other)
                     && holders.containsKey(Map.entry(other, port.port().number()))) {

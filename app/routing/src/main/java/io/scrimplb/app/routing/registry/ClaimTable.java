@@ -173,36 +173,44 @@ final class ClaimTable {
      * competitor come first.
      */
     String toText() {
-        List<AbsentClaims.Entry> entries = absent.all();
+        List<List<AbsentClaims.Entry>> groups =
+                List.of(new ArrayList<>(), new ArrayList<>(), new ArrayList<>(), new ArrayList<>());
+        for (AbsentClaims.Entry entry : absent.all()) {
+            groups.get(savingOrder(at(entry.host()), entry.claim())).add(entry);
+        }
         for (Map.Entry<String, List<RouteClaim>> host : hosts.entrySet()) {
             for (RouteClaim claim : host.getValue()) {
                 if (!claim.claimant().rank().remembered()) {
-                    entries.add(toAbsent(host.getKey(), claim));
+                    groups.get(savingOrder(host.getValue(), claim)).add(toAbsent(host.getKey(), claim));
                 }
             }
         }
-        entries.sort(Comparator.comparingInt(this::savingOrder));
         StringBuilder text = new StringBuilder();
-        int room = MAX_SAVED_BYTES;
-        for (AbsentClaims.Entry entry : entries) {
-            String line = entry.toLine();
-            room -= line.getBytes(StandardCharsets.UTF_8).length + 1;
-            if (room < 0) {
-                break;
+        for (List<AbsentClaims.Entry> group : groups) {
+            for (int i = 0; i < group.size() && text.length() < MAX_SAVED_BYTES; i++) {
+                group.get(i).appendTo(text);
             }
-            text.append(line).append('\n');
         }
-        return text.toString();
+        return linesThatFit(text.toString());
     }
 
-    private int savingOrder(AbsentClaims.Entry entry) {
-        int ofOwner = entry.claim().claimant().rank().limited() ? 2 : 0;
-        return ofOwner + (mayBeContested(entry.host(), entry.claim()) ? 0 : 1);
+    private static String linesThatFit(String text) {
+        byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
+        if (bytes.length <= MAX_SAVED_BYTES) {
+            return text;
+        }
+        String start = new String(bytes, 0, MAX_SAVED_BYTES, StandardCharsets.UTF_8);
+        return start.substring(0, start.lastIndexOf('\n') + 1);
     }
 
-    private boolean mayBeContested(String host, RouteClaim claim) {
+    private int savingOrder(List<RouteClaim> onHost, RouteClaim claim) {
+        int ofOwner = claim.claimant().rank().limited() ? 2 : 0;
+        return ofOwner + (mayBeContested(onHost, claim) ? 0 : 1);
+    }
+
+    private boolean mayBeContested(List<RouteClaim> onHost, RouteClaim claim) {
         PortUsage port = ports.get(claim.listenPort());
-        return at(host).size() > 1 || (port != null && port.hasRawClaims());
+        return onHost.size() > 1 || (port != null && port.hasRawClaims());
     }
 
     private AbsentClaims.Entry toAbsent(String host, RouteClaim claim) {
@@ -441,7 +449,7 @@ final class ClaimTable {
                 }
                 for (RouteClaim claim : after) {
                     List<String> kept = claim.remembers(former) ? common(lost, claim.paths()) : List.of();
-                    if (!kept.isEmpty() && (absent.hasRestored() || mayBeContested(host, former))) {
+                    if (!kept.isEmpty() && (absent.hasRestored() || mayBeContested(ClaimTable.this.at(host), former))) {
                         absent.add(toAbsent(host, former.withPaths(kept)));
                     }
                 }

@@ -341,7 +341,7 @@ final class ProblemFinder {
      * have no effect, and the tenant's application may be unprotected.
      */
     void findUnusedSettings(SharedConfig shared) {
-        if (shared.applications().isEmpty()) {
+        if (applications.keySet().containsAll(shared.applications().keySet())) {
             return;
         }
         for (String name : applications.keySet()) {
