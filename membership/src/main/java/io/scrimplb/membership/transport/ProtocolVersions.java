@@ -11,8 +11,11 @@ import org.jgroups.Version;
  * @param stream the JGroups version
  */
 public record ProtocolVersions(int least, int greatest, String stream) {
-    /** The versions that this program supports. */
-    public static final ProtocolVersions OWN = new ProtocolVersions(3, 3, Version.printVersion());
+    /**
+     * The versions that this program supports. Version 3 must stay excluded, because its load balancers may forward a
+     * client's forged {@code Scrimp-Cgi} header, which backends and child load balancers trust.
+     */
+    public static final ProtocolVersions OWN = new ProtocolVersions(4, 4, Version.printVersion());
 
     boolean compatibleWith(ProtocolVersions other) {
         return least <= other.greatest

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Test;
 /** A member that cannot join logs the reason, in one line and once. */
 class MisconfigurationTest extends ClusterTest {
     private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
-    private static final ProtocolVersions NEXT = new ProtocolVersions(4, 5, ProtocolVersions.OWN.stream());
+    private static final ProtocolVersions NEXT = new ProtocolVersions(5, 6, ProtocolVersions.OWN.stream());
 
     private final List<AutoCloseable> sockets = new ArrayList<>();
     private final ClusterSecret secret = ClusterSecret.generate();
@@ -192,12 +192,12 @@ class MisconfigurationTest extends ClusterTest {
         Node newer = start(
                 spec(Role.LOAD_BALANCER, "newer"),
                 null,
-                new ProtocolVersions(1, 4, ProtocolVersions.OWN.stream()),
+                new ProtocolVersions(1, 5, ProtocolVersions.OWN.stream()),
                 seeds);
         Node patched = start(
                 spec(Role.BACKEND, "patched"),
                 null,
-                new ProtocolVersions(1, 3, ProtocolVersions.OWN.stream() + ".9"),
+                new ProtocolVersions(1, 4, ProtocolVersions.OWN.stream() + ".9"),
                 seeds);
         awaitMembers(3, old, newer, patched);
 

@@ -74,9 +74,16 @@ class ControlCodecTest {
 
     /** Another minor version of JGroups would end this, so it has to wait for 2.0. */
     @Test
+    void aMemberThatMayForwardAForgedScriptContextCannotJoin() {
+        ProtocolVersions older = new ProtocolVersions(3, 3, ProtocolVersions.OWN.stream());
+
+        assertThat(ProtocolVersions.OWN.compatibleWith(older)).isFalse();
+    }
+
+    @Test
     void aMemberOfTheFirstReleaseCanJoin() throws Exception {
         var hello = (ControlMessage.Hello)
-                decode("{\"type\":\"hello\",\"versions\":[3,3],\"stream\":\"5.5.7\",\"cluster\":\"scrimp\",\"member\":"
+                decode("{\"type\":\"hello\",\"versions\":[4,4],\"stream\":\"5.5.7\",\"cluster\":\"scrimp\",\"member\":"
                         + MEMBER + "}");
 
         assertThat(ProtocolVersions.OWN.compatibleWith(hello.versions())).isTrue();
