@@ -893,6 +893,12 @@ public final class Exchange {
         return to == null ? 0 : to.heldBytes();
     }
 
+    /** Returns the client address that a trusted proxy or load balancer has reported, or null if there is none. */
+    public @Nullable InetAddress forwardedClient() {
+        return accounting.forwardedClient();
+    }
+
+    /** See {@link EndpointStream#receivesUploadLocally}. */
     public boolean receivesUploadLocally() {
         return endpoint != null && endpoint.receivesUploadLocally();
     }

@@ -483,6 +483,16 @@ public final class H1ClientConnection extends SweepableHandler {
     }
 
     @Override
+    public String clientText() {
+        if (stream.listener().responder() == null) {
+            return super.clientText();
+        }
+        // The peer is a load balancer, so the client is known only during a request.
+        InetAddress client = exchange == null ? null : exchange.forwardedClient();
+        return client == null ? "a client of a load balancer" : client.getHostAddress();
+    }
+
+    @Override
     public long heapBytes() {
         Exchange current = exchange;
         BoundConnections bound = stream.bound();

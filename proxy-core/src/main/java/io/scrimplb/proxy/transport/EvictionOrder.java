@@ -118,6 +118,23 @@ final class EvictionOrder {
         return victims;
     }
 
+    /**
+     * Returns the largest busy connection that has the same owner as {@code victim}, or {@code victim} if there is none.
+     * Warnings name that connection's client, because an idle connection from a load balancer has no client.
+     */
+    Sweepable largestOfSameOwner(Sweepable victim) {
+        Object owner = ClientAddresses.memoryOwner(victim.clientChannel());
+        Sweepable largest = victim;
+        long largestBytes = 0;
+        for (Entry entry : entries.values()) {
+            if (entry.bytes > largestBytes && entry.client.equals(owner) && entry.holder.isBusy()) {
+                largest = entry.holder;
+                largestBytes = entry.bytes;
+            }
+        }
+        return largest;
+    }
+
     private static final class Client {
         final PriorityQueue<Entry> connections = new PriorityQueue<>(1, CONNECTIONS);
         long bytes;

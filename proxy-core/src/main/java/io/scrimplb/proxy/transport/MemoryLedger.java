@@ -368,7 +368,7 @@ public final class MemoryLedger {
             log.warn(
                     "the memory for connections is exhausted: closing connections of the clients that use the"
                             + " most memory, such as {}. If this traffic is normal, raise limits.memory",
-                    ClientAddresses.of(channel).clientText());
+                    order.largestOfSameOwner(holder).clientText());
         }
         close(holder);
     }
@@ -387,7 +387,7 @@ public final class MemoryLedger {
             log.warn(
                     "{} has too many stalled transfers: closing some of its connections. If that address is a"
                             + " proxy for many clients, add it to trusted-proxies",
-                    ClientAddresses.of(channel).clientText());
+                    holder.clientText());
         }
         discardOnClose(holder);
         loop.guarded(holder, this::close);

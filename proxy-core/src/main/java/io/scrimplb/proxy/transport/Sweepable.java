@@ -57,6 +57,14 @@ public interface Sweepable {
         return null;
     }
 
+    /** Describes the client for a log line. */
+    default String clientText() {
+        Channel channel = clientChannel();
+        return channel == null
+                ? "an unknown client"
+                : ClientAddresses.of(channel).clientText();
+    }
+
     /**
      * Returns the estimated heap use; see {@link Footprint}. Any growth must also be {@linkplain MemoryLedger#charge
      * charged}.

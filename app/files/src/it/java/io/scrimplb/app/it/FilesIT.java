@@ -279,7 +279,8 @@ class FilesIT {
                     .getOutputStream()
                     .write(unfinished.getBytes(ISO_8859_1));
         }
-        backend.awaitLog(line -> line.contains("the memory for connections is exhausted"), "the flood");
+        assertThat(backend.awaitLog("the memory for connections is exhausted"))
+                .containsPattern("such as 127\\.0\\.[1-4]\\.");
 
         upload.send("x");
         assertThat(upload.reply().body()).isEqualTo("received");
