@@ -254,7 +254,7 @@ final class BackgroundTrials implements VersionProbes {
             trials.eject(upstream, endpoint);
             if (endpoint.state().shouldLogFault(reason.description(), loop.now())) {
                 log.warn(
-                        "{} of {} {}; it gets no new clients until it works again",
+                        "endpoint {} of {} {}; it gets no new clients until it works again",
                         endpoint.shown(),
                         upstream.name(),
                         reason.description());

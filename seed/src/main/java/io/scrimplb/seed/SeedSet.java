@@ -100,7 +100,7 @@ public final class SeedSet {
 
     private static SeedCorruptException corrupt(String location, SeedVersion version, String why) {
         return new SeedCorruptException(
-                location + " is not a seed object (" + why
+                location + " does not contain a valid list of load balancer addresses (" + why
                         + "); it will be overwritten the next time a load balancer publishes its address",
                 version);
     }

@@ -118,7 +118,7 @@ final class SeedSetTest {
     void otherDocumentsAreCorruptAndReportedInOneLine(String json) {
         assertThatThrownBy(() -> parse(json))
                 .isInstanceOf(SeedCorruptException.class)
-                .hasMessageStartingWith("test is not a seed object (")
+                .hasMessageStartingWith("test does not contain a valid list of load balancer addresses (")
                 .message()
                 .doesNotContain("\n");
     }

@@ -390,8 +390,8 @@ public final class JGroupsMembership implements Membership {
             try {
                 // Wait for the seeds first. A search without them would fail and delay joining by half a second.
                 if (!seedReader.awaitFirst(FIRST_SEEDS_MILLIS) && spec.role() == Role.LOAD_BALANCER) {
-                    LOG.warn("the seed source is slow; this load balancer starts alone, and will join the others once"
-                            + " the seeds have been read");
+                    LOG.warn("the seed source is slow; this load balancer is starting alone, and will join the others"
+                            + " once it has read their addresses");
                 }
                 stack.channel().connect(spec.clusterName());
                 joined.complete(null);

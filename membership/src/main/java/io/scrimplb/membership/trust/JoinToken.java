@@ -107,8 +107,8 @@ public final class JoinToken {
                         .issue(key, Optional.of(extension)));
         if (der.length > GrantExtension.MAX_CERTIFICATE_BYTES) {
             throw new IllegalArgumentException(
-                    "the token has too long a list of domains and addresses; use wildcards and networks such"
-                            + " as *.example.com and 10.0.0.0/24");
+                    "the token lists too many domains and addresses; use wildcards and networks such as"
+                            + " *.example.com and 10.0.0.0/24");
         }
         return ByteBuffer.allocate(P256.POINT_BYTES + der.length)
                 .put(P256.point(authority.getPublic()))

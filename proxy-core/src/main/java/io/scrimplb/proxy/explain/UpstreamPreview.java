@@ -207,7 +207,7 @@ final class UpstreamPreview {
             case SUSPECTED -> "its machine may have failed";
             case LEAVING -> "its machine is leaving the cluster";
             case DRAINING -> "is being drained by an operator";
-            case HELD -> "its machine has asked for requests to be held briefly";
+            case HELD -> "its backend has asked the load balancer to hold requests briefly";
             case SLEEPING -> "is asleep, and will be started by the next request";
             case WAITING -> "its version is not allowed to serve alongside the current version";
             case UNCHECKED -> "has not passed its health check yet";

@@ -77,7 +77,10 @@ public record LocalReply(
     public static final LocalReply VERSION_NOT_SUPPORTED =
             new LocalReply(505, ErrorCause.VERSION_NOT_SUPPORTED, "this version of HTTP is not supported", 0);
     public static final LocalReply LOOP_DETECTED = new LocalReply(
-            508, ErrorCause.LOOP_DETECTED, "the application sends this request back to the load balancer", 0);
+            508,
+            ErrorCause.LOOP_DETECTED,
+            "request loop detected: the application sent this request back to the load balancer",
+            0);
     public static final LocalReply EXPECTATION_FAILED =
             new LocalReply(417, ErrorCause.BAD_REQUEST, "the Expect header has an unknown value", 0);
 

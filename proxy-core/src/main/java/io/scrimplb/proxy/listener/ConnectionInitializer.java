@@ -110,8 +110,8 @@ final class ConnectionInitializer extends ChannelInitializer<Channel> {
         if (channel.remoteAddress() instanceof InetSocketAddress peer
                 && counters.shouldLogFault("no parent", resources.loop().now())) {
             log.warn(
-                    "refused a connection from {} on a port reserved for parents; if the client is a parent"
-                            + " load balancer, add its address to parents.source-addresses",
+                    "refused a connection from {} on a port reserved for parent load balancers; if the client"
+                            + " is a parent, add its address to parents.source-addresses",
                     peer.getAddress().getHostAddress());
         }
         channel.close();

@@ -107,7 +107,8 @@ public final class S3SeedProvider implements SeedProvider, SeedStore {
             if (plain.status() / 100 == 2) {
                 conditional = false;
                 log.warn(
-                        "the store of {} does not support conditional writes, so simultaneous updates may overwrite each other",
+                        "the storage service for {} does not support conditional writes, so simultaneous updates"
+                                + " may overwrite each other",
                         where);
             }
             reply = plain;

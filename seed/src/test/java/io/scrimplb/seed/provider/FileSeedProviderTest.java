@@ -80,7 +80,7 @@ final class FileSeedProviderTest {
     void aCorruptFileIsReportedAndCanBeOverwritten() throws Exception {
         Files.writeString(folder.resolve("seeds"), "{\"seeds\":");
         assertThatThrownBy(() -> provider().read()).isInstanceOfSatisfying(SeedCorruptException.class, e -> {
-            assertThat(e).hasMessageContaining("seeds is not a seed object");
+            assertThat(e).hasMessageContaining("seeds does not contain a valid list of load balancer addresses");
             try {
                 provider().write(ONE, e.version());
             } catch (SeedException refused) {

@@ -96,7 +96,7 @@ class HungDiskIT {
         for (RawHttp client : waiting) {
             RawHttp.Reply reply = client.reply();
             assertThat(reply.status()).isEqualTo(503);
-            assertThat(reply.body()).contains("the disk of this site is not responding");
+            assertThat(reply.body()).contains("the disk that stores this site is not responding");
         }
         assertThatThrownBy(() -> download.bytes(BIG_BYTES))
                 .isInstanceOf(IOException.class)

@@ -217,7 +217,7 @@ class AutomaticFleetIT {
         Waiting.until("the client gets answers", () -> report().contains("from"));
         Waiting.until(
                 "it respects the lease",
-                () -> status(awaitMaster()).path("obstacle").asText().contains("has the lease"));
+                () -> status(awaitMaster()).path("obstacle").asText().contains("holds the database lease"));
         database.psql("scrimp_owner", "UPDATE scrimp.orchestrator SET expires = now()");
     }
 

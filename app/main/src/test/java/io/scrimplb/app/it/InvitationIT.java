@@ -93,7 +93,7 @@ class InvitationIT {
 
         assertThat(command("lb1", "secret", "rotate"))
                 .contains("These members use it", "home")
-                .doesNotContain("stay disconnected", "are absent");
+                .doesNotContain("stay disconnected", "are offline");
         // The connections of a member that had not changed would end by then.
         Waiting.promptly("the time for a change is over", since(Duration.ofSeconds(12)));
         for (Scrimp visitor : visitors) {
@@ -127,7 +127,7 @@ class InvitationIT {
         stop("lb1 lb");
         stop("web backend");
         command("lb2", "revoke", "tenant");
-        assertThat(command("lb2", "secret", "rotate")).containsPattern("absent, and will get the new secret.*web");
+        assertThat(command("lb2", "secret", "rotate")).containsPattern("offline and will get the new secret.*web");
         start("lb1", "lb");
         backend("web");
         served("lb1", "web");

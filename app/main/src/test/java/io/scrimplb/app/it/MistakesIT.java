@@ -119,7 +119,7 @@ class MistakesIT {
                 "the seed object is whole again",
                 () -> Files.readString(site.seedFile())
                         .matches("(?s)\\{.*\"address\"\\s*:\\s*\"127\\.0\\.0\\.1\".*}\\s*"));
-        balancer.process().awaitLog("is not a seed object");
+        balancer.process().awaitLog("does not contain a valid list of load balancer addresses");
         assertThat(complaints(balancer.process()))
                 .filteredOn(line -> !line.contains("this cluster is open"))
                 .hasSize(1);

@@ -74,7 +74,9 @@ class SecondBalancerIT {
                 "it names the seed", () -> readiness("two").contains("not found at the seed " + fabric.address(1)));
         Waiting.until(
                 "its status lists that",
-                () -> problems("two").contains("is alone, and no backend has announced an application"));
+                () -> problems("two")
+                        .contains(
+                                "is not connected to any other load balancer, and no backend has announced an application"));
         assertThat(get(
                         "two",
                         "-w",
@@ -93,7 +95,7 @@ class SecondBalancerIT {
         fabric.reconnect("two");
         Waiting.until("the new one is ready", () -> readiness("two").endsWith("200"));
         assertThat(balancersSeenBy("two")).isEqualTo(addresses());
-        assertThat(problems("two")).doesNotContain("is alone");
+        assertThat(problems("two")).doesNotContain("is not connected to any other load balancer");
         // A merge may leave the backend out at first.
         Waiting.until("it serves", () -> serves("two"));
     }

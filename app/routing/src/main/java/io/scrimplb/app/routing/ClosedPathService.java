@@ -137,7 +137,7 @@ public final class ClosedPathService implements Feature, TableStorage<ClosedPath
         saved = registry.closedPaths();
         publish();
         registry.onClosedPathsChanged(this::publishSoon);
-        table.open(context, "waiting for the other load balancers to send their closed paths");
+        table.open(context, "waiting for the other load balancers to send their lists of blocked paths");
     }
 
     /**

@@ -20,7 +20,8 @@ public final class SavedClaims implements Feature {
 
     public SavedClaims(Registry registry, SavedStates files) {
         this.registry = registry;
-        this.file = files.file("claims.tsv", "after a restart, a route may change owner if two applications claim it");
+        this.file = files.file(
+                "claims.tsv", "after a restart, a route that two applications claim may switch from one to the other");
     }
 
     @Override

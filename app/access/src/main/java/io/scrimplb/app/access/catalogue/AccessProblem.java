@@ -15,7 +15,7 @@ public enum AccessProblem implements ProblemCode {
     LOGIN_WITHOUT_KEY(error(
             "login",
             "The login {name} does not work",
-            "It has no key for its sessions, so clients get 503.",
+            "The login has no secret with which to protect its session cookies, so clients get 503.",
             "Give the cluster a secret, or set a client-secret of at least {length} characters.")),
     LOGIN_APPLICATION_MISSING(error(
             "login",
@@ -30,7 +30,7 @@ public enum AccessProblem implements ProblemCode {
     LOGIN_LOOP(error(
             "login",
             "The login {name} does not work",
-            "Its 'url' leads to a load balancer, so clients get 503.",
+            "The login's 'url' points back to a load balancer, so clients get 503.",
             "Set the login's 'application' to the name of the application that serves that URL.")),
     LOGIN_HANDSHAKE_FAILED(error(
             "login",

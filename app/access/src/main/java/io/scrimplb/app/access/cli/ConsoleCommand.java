@@ -64,7 +64,7 @@ public record ConsoleCommand(CommandContext context) {
         }
         link.sshForward()
                 .ifPresent(ports -> context.err()
-                        .println("To open the link on another computer, first run this on that computer:  ssh -L "
+                        .println("To open the link on another computer, first start an SSH tunnel there:  ssh -L "
                                 + ports + " " + sshTarget()));
     }
 

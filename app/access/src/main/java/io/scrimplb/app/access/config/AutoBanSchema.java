@@ -20,7 +20,7 @@ public final class AutoBanSchema implements ConfigSection {
                     Key.of(
                                     "failures",
                                     ScalarTypes.integer(2, 1_000),
-                                    "Number of failed logins in quick succession that cause a ban.")
+                                    "Number of failed logins in quick succession after which a client is banned.")
                             .mandatory(),
                     Key.of(
                                     "period",

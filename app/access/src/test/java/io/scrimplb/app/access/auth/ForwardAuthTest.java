@@ -393,7 +393,7 @@ final class ForwardAuthTest {
                 .tenant("any", "*/", "");
 
         assertUnavailable(site.get(APP + "/"));
-        assertThat(site.problems()).anyMatch(line -> line.contains("'url' leads to a load balancer"));
+        assertThat(site.problems()).anyMatch(line -> line.contains("'url' points back to a load balancer"));
     }
 
     // ---- Tenants

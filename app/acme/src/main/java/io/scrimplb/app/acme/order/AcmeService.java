@@ -104,7 +104,10 @@ public final class AcmeService implements Feature {
     /** Reads the certificates from disk, and publishes them. */
     @Override
     public void open(FeatureContext context) {
-        LOG.info("certificates are ordered at {} and kept in {}", settings.directory(), settings.state());
+        LOG.info(
+                "using the ACME server {} for automatic certificates, which are stored in {}",
+                settings.directory(),
+                settings.state());
         state.load();
         wait.restart();
         if (!state.certificates().validHosts(state.now()).isEmpty()) {

@@ -169,7 +169,7 @@ final class CertificateTable implements TableStorage<CertificateTable.Entry> {
         boolean added = state.add(certificate);
         if (added) {
             LOG.info(
-                    "received the certificate of {} from another load balancer, valid until {}",
+                    "received a certificate for {} from another load balancer; the certificate is valid until {}",
                     entry.host(),
                     certificate.notAfter());
         }

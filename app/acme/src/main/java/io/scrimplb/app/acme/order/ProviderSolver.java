@@ -36,7 +36,7 @@ record ProviderSolver(ChallengeDns dns) implements DnsSolver {
                     // Skip the warning if adding the record failed too, because that error has already been reported.
                     if (!refused) {
                         LOG.warn(
-                                "the TXT record {} cannot be removed; remove it at your provider: {}",
+                                "the TXT record {} cannot be removed; delete it manually at your DNS provider. The error was: {}",
                                 record.name(),
                                 OrderFailure.printable(String.valueOf(e.getMessage())));
                     }

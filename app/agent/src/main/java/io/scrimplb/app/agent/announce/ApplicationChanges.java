@@ -581,8 +581,8 @@ public final class ApplicationChanges implements MembershipEvents {
             if (!isServed(definition)) {
                 // This definition is not being served, perhaps because the load balancers have blocked it. 'scrimp
                 // remove' also lifts such blocks, so the user may not intend to delete anything. Ask for confirmation.
-                String warning = name + " has a definition in " + file.path()
-                        + " that is not currently in effect, and that definition would be deleted";
+                String warning = "this would delete a definition of " + name + " in " + file.path()
+                        + " that is not currently in effect";
                 return new Effects(List.of(warning), List.of(), true).and(effects);
             }
             return effects.takesAway().isEmpty() ? unknown.and(effects) : effects;
@@ -638,7 +638,7 @@ public final class ApplicationChanges implements MembershipEvents {
             return List.of();
         }
         List<String> unanswered =
-                List.of("no load balancer is responding; if the application was protected, its paths stay closed"
+                List.of("no load balancer is responding; if the application was protected, its paths return 503"
                         + " until you repeat this command");
         try {
             return canAskAbout(name)

@@ -41,7 +41,8 @@ public enum AgentProblem implements ProblemCode {
     APPLICATION_PORT_RESERVED(error(
             "definitions",
             "An application on {machine} is not served",
-            "{application} is skipped, because this process already uses port {port} to serve a directory or socket.",
+            "{application} is skipped, because Scrimp itself already uses port {port} to serve a"
+                    + " directory or socket.",
             "Correct its application-port.")),
     APPLICATION_HOST_UNKNOWN(error(
             "definitions",

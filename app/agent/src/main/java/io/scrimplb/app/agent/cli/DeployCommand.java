@@ -83,8 +83,8 @@ public record DeployCommand(CommandContext context) {
                 spec,
                 "--timeout",
                 "DURATION",
-                "Timeout for the command. The application then has the same amount of time to become healthy. Default: "
-                        + DeployRequest.TIMEOUT.toSeconds() + "s",
+                "Timeout for the restart command. The application then has the same amount of time to"
+                        + " become healthy. Default: " + DeployRequest.TIMEOUT.toSeconds() + "s",
                 DeployResources.LIMIT));
         options.add(option(
                 spec,

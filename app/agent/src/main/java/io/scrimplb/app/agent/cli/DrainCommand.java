@@ -241,7 +241,7 @@ public record DrainCommand(CommandContext context) {
      * @param names the load balancers that are unreachable
      */
     static String unreachable(List<String> names) {
-        return "cannot confirm the drain, because requests may still come from outside the cluster: "
+        return "cannot confirm the drain, because unreachable load balancers may still be sending requests: "
                 + String.join(", ", names)
                 + "; try again later. If a load balancer has been removed permanently, run this on a"
                 + " remaining load balancer: sudo curl --unix-socket /var/lib/scrimplb/admin-lb/socket -X"

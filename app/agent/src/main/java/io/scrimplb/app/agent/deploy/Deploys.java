@@ -297,7 +297,7 @@ public final class Deploys implements Feature, MembershipEvents {
                                 "this machine has no such deploy to " + (promote ? "promote" : "roll back"));
                     }
                     if (dryRun) {
-                        String effect = "nothing was changed; " + application + " would serve only from "
+                        String effect = "nothing was changed; " + application + " would be served only from "
                                 + Release.label(winner.endpoints(definitionForDeploy(application)));
                         return CompletableFuture.completedFuture(
                                 new DeployStatus("", DeployStatus.State.DONE, "", List.of(effect), List.of()));

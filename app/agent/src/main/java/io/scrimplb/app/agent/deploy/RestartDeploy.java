@@ -154,9 +154,8 @@ final class RestartDeploy implements Deploy {
         if (progress.hasTaken(request.timeout(), nowNanos)) {
             progress.end(
                     State.FAILED,
-                    "the command took more than " + request.timeout().toSeconds() + " s, so the requests to " + name
-                            + " were released before the command finished; do slow work before the deploy, or"
-                            + " raise --timeout");
+                    "the command took more than " + request.timeout().toSeconds() + " s, so requests to " + name
+                            + " were no longer held while it finished; run slow steps before the deploy, or raise --timeout");
         }
     }
 

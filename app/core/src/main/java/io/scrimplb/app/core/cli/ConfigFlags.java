@@ -128,7 +128,7 @@ public final class ConfigFlags {
     /** Adds {@code --only-containers}. */
     public ConfigFlags withOnlyContainers() {
         onlyContainers = OptionSpec.builder("--only-containers")
-                .description("Leaves application files to the local load balancer")
+                .description("Does not read application files, because the local load balancer reads them")
                 .build();
         command.addOption(onlyContainers);
         return this;

@@ -142,8 +142,8 @@ public record ClusterAddress(
             // elsewhere.
             if (found.isLoopbackAddress() && role == Role.LOAD_BALANCER) {
                 log.warn(
-                        "the resolver {} finds only {}, so members on other machines cannot reach this"
-                                + " machine; set advertise-address to an address that they can reach",
+                        "address detection (resolver {}) found only {}, so members on other machines cannot reach"
+                                + " this machine; set advertise-address to an address that they can reach",
                         resolver,
                         found.getHostAddress());
             }

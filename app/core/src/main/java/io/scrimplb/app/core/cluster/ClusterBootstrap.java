@@ -165,8 +165,8 @@ public final class ClusterBootstrap {
                 StartException.Kind.CONFIGURATION,
                 "this backend has not joined a cluster, and "
                         + config.loadBalancer().tls().statePath()
-                        + " contains no cluster secret (a load balancer running as the same user would store one there);"
-                        + " run 'scrimp invite' on a load balancer, then run the printed command here");
+                        + " contains no cluster secret from a local load balancer running as the same user; run"
+                        + " 'scrimp invite' on a load balancer, then run the printed command here");
     }
 
     /**
@@ -289,8 +289,8 @@ public final class ClusterBootstrap {
             }
             if (round == 1) {
                 log.warn(
-                        "no load balancer from the invitation responds at {}; still trying. Open that port on the"
-                                + " load balancer, or add --join with an address that this machine can reach",
+                        "no load balancer responds at the invitation's addresses ({}); still trying. Open that"
+                                + " port on the load balancer, or add --join with an address that this machine can reach",
                         String.join(", ", silent));
             }
             pause(RETRY.after(round));

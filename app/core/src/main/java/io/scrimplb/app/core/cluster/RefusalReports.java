@@ -39,7 +39,9 @@ public final class RefusalReports {
                         .map(line -> CoreProblem.ANNOUNCEMENT_REFUSED.about(loadBalancer.name(), line))
                         .toList());
         if (!change.ended().isEmpty() && problems().isEmpty()) {
-            log.info("load balancer {}: all earlier refusals are resolved", loadBalancer.name());
+            log.info(
+                    "load balancer {} no longer reports any problems with this machine's applications",
+                    loadBalancer.name());
         }
     }
 

@@ -30,9 +30,9 @@ final class ApplicationSchema {
     static final Key<String> NAME = Key.of(
                     "name",
                     ScalarTypes.NAME,
-                    "Name of the application. In application-config-dir, the default is the name of the"
-                            + " file. Requests are balanced across backends that announce the same name, and across"
-                            + " entries with the same name, domains and paths.")
+                    "Name of the application. For a file in application-config-dir, the default is the file"
+                            + " name. If several backends announce the same name, requests are balanced across them."
+                            + " Requests are also balanced across entries that have the same name, domains and paths.")
             .mandatory();
     static final Key<Integer> LISTEN_PORT = Key.of(
             "listen-port",

@@ -78,8 +78,8 @@ final class ConditionSchema {
     static final Key<Values> WHEN = Key.of(
                     "when",
                     CONDITION,
-                    "Applies this entry's filters only to requests that match every key of this condition."
-                            + " A key matches if the request matches any of the key's values.")
+                    "Applies this entry's filters only to requests that match this condition. All keys of the"
+                            + " condition must match. If a key lists several values, one match is enough.")
             .protective();
     static final Key<List<Values>> UNLESS = Key.of(
             "unless",

@@ -311,8 +311,9 @@ public final class ConfigChecks {
             problems.add(
                     root,
                     ScrimpSchema.ADMIN_TOKEN,
-                    "is a client token from 'scrimp token create', and such tokens work without being configured;"
-                            + " remove this key, or set it to the output of 'scrimp secret' for full access");
+                    "is a client token from 'scrimp token create', which does not belong in the server's"
+                            + " configuration; remove this key. To define a token with full access, set the key to the"
+                            + " output of 'scrimp secret'");
         }
         Optional<HostPort> address = root.find(ScrimpSchema.ADMIN_ADDRESS).flatMap(given -> given);
         if (address.isPresent()

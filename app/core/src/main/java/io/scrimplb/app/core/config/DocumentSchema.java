@@ -90,8 +90,9 @@ final class DocumentSchema {
     static final Key<ApplicationOwner> OWNER = Key.of(
             "owner",
             new ScalarType<>("domain, :port or domain:port", ApplicationOwner::parse),
-            "Assigns this application name and its settings to a tenant. Identify the tenant by a domain or port"
-                    + " that it serves, such as blog.example.com. Default: the name belongs to the operator's machines.");
+            "Assigns this application name and its settings to a tenant (a backend with a restricted"
+                    + " join token). Identify the tenant by a domain or port that it serves, such as"
+                    + " blog.example.com. Default: the name belongs to the operator's machines.");
 
     private static final ObjectType APPLICATION = application();
     private static final ObjectType STATIC_BACKEND =

@@ -160,7 +160,9 @@ final class LoadBalancerSchema {
                     Key.of(
                                     "client-idle",
                                     TimeoutSchema.TIMEOUT,
-                                    "Time that a client connection may be idle between requests, or make no progress within one. A download may pause for up to tunnel-idle while there are resources to spare.")
+                                    "How long a client connection may be idle between requests, or stalled during a request."
+                                            + " If the load balancer has spare capacity, a download may pause for as long as"
+                                            + " 'tunnel-idle'.")
                             .defaultsTo("60s"),
                     Key.of(
                                     "data-rate-grace",

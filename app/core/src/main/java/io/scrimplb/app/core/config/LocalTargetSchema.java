@@ -66,7 +66,7 @@ final class LocalTargetSchema {
     });
 
     static final Key<Path> DIR = Key.of(
-                    "dir", DIRECTORY, "Directory to serve, or a single file that answers every request.")
+                    "dir", DIRECTORY, "Directory to serve. If this is a file, that file is returned for every request.")
             .mandatory();
     static final Key<List<String>> INDEX = Key.of(
                     "index",
@@ -90,26 +90,30 @@ final class LocalTargetSchema {
     static final Key<Boolean> SPA = Key.of(
                     "spa",
                     ScalarTypes.BOOLEAN,
-                    "Serves a single-page application, by making /index.html the default of 'fallback'. A fallback that is an"
-                            + " HTML page is sent with Cache-Control: no-cache, and does not replace missing scripts, styles or images.")
+                    "Serves a single-page application: 'fallback' defaults to /index.html. If the fallback is"
+                            + " an HTML page, it is sent with Cache-Control: no-cache, and missing scripts, styles and"
+                            + " images still get 404.")
             .defaultsTo("false");
     static final Key<List<String>> NO_SCRIPTS_IN = Key.of(
             "no-scripts-in",
             new ListType<>("directories", new ScalarType<>("directory", LocalTargetSchema::subdirectory)),
-            "Directories below which scripts get 403 instead of running. A name such as uploads matches at"
-                    + " any depth, and a path such as /wp-content/uploads starts at 'dir'.");
+            "Directories in which scripts must not run. Requests for scripts in these directories or"
+                    + " their subdirectories get 403. A plain name such as 'uploads' matches at any depth. A"
+                    + " path such as /wp-content/uploads is relative to 'dir'.");
     static final Key<List<String>> FOLLOW_LINKS = Key.of(
             "follow-links",
             new ListType<>(
                     "directories, or true",
                     new ScalarType<>("directory", List.of("true", "false"), LocalTargetSchema::linkTarget)),
-            "Directories outside 'dir' into which symbolic links may lead, or true for all of"
-                    + " backend-config.allowed-dirs. Default: such links are not followed.");
+            "Directories outside 'dir' that symbolic links may point to. The value true allows every"
+                    + " directory in backend-config.allowed-dirs. By default, links that point outside 'dir'"
+                    + " are not followed.");
     static final Key<List<SiteRules.Internal>> INTERNAL = Key.of(
             "internal",
             new ListType<>("directories", new ScalarType<>("directory", LocalTargetSchema::internal)),
-            "Directories whose files are sent only when a script names them in X-Accel-Redirect. Each is a"
-                    + " path within 'dir', such as /private, or PATH=DIRECTORY for files that are stored elsewhere.");
+            "Directories that clients cannot request directly. A script can send their files with the"
+                    + " X-Accel-Redirect header. Each entry is a path within 'dir', such as /private. For files"
+                    + " that are stored elsewhere, write PATH=DIRECTORY.");
 
     static final Key<Values> FILES = Key.of(
             "files",
@@ -171,7 +175,8 @@ final class LocalTargetSchema {
         String[] parts = text.split("=", 2);
         String path = subdirectory(parts[0]);
         if (path.isEmpty()) {
-            throw new BadValueException("would close the whole site; name a directory within 'dir', such as /private");
+            throw new BadValueException(
+                    "would block direct access to the whole site; specify a directory within 'dir', such as /private");
         }
         return new SiteRules.Internal(
                 path.startsWith("/") ? path : "/" + path,

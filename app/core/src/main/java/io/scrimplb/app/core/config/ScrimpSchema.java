@@ -143,10 +143,10 @@ public final class ScrimpSchema {
             Key.of(
                     "allowed-dirs",
                     new ListType<>("directories", LocalTargetSchema.DIRECTORY),
-                    "Directories under which applications in application-config-dir may serve files or use"
-                            + " Unix sockets, and into which 'follow-links: true' lets links lead."
-                            + " Default: none, except that the Debian package and the installed"
-                            + " archive allow /srv, /var/www and /run/php."));
+                    "Directories that applications defined in application-config-dir may use for files and"
+                            + " Unix sockets. With 'follow-links: true', symbolic links may also point into these"
+                            + " directories. Default: none, except that the Debian package and the installed archive"
+                            + " allow /srv, /var/www and /run/php."));
     static final Key<List<Values>> APPLICATIONS = Key.of(
             "applications",
             new ListType<>("applications", ApplicationSchema.APPLICATION),

@@ -134,10 +134,10 @@ final class SettingsSchema {
     static final Key<Boolean> ALWAYS_REUSE = Key.of(
                     "always-reuse",
                     ScalarTypes.BOOLEAN,
-                    "If false, every request that cannot be retried (such as a POST) gets a new connection to the"
-                            + " application. Applies to the protocol 'http'. A new connection keeps the request from"
-                            + " failing if the"
-                            + " application stops without draining. The setting is false for containers.")
+                    "If false, every request that cannot be retried (such as a POST) gets a new connection to"
+                            + " the application. Applies to the protocol 'http'. This avoids sending the request on an"
+                            + " idle connection that a stopping application is about to close. The setting is false for"
+                            + " containers.")
             .defaultsTo("true");
     static final Key<Boolean> REUSE_CONNECTIONS = Key.of(
                     "reuse-connections",

@@ -51,7 +51,8 @@ final class SleepSchema {
     static final Key<List<String>> ALLOWED_UNITS = Key.of(
             "allowed-units",
             new ListType<>("names of services", SERVICE_NAME),
-            "The systemd services that applications in application-config-dir may name in 'unit'." + " Default: none.");
+            "The systemd services that are allowed as the 'unit' of an application defined in"
+                    + " application-config-dir. Default: none.");
 
     private SleepSchema() {}
 

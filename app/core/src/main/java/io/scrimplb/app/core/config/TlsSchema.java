@@ -76,9 +76,9 @@ public final class TlsSchema {
     public static final Key<String> ACCOUNT_EMAIL = Key.of(
             "email",
             ScalarTypes.TEXT,
-            "E-mail address at which the certificate authority can reach you. Certificates are ordered"
-                    + " only when both this key and agree-to-terms are set. You can also set both keys in the document"
-                    + " defaults/acme.");
+            "E-mail address at which the certificate authority can reach you. Certificates are"
+                    + " ordered only when both this key and agree-to-terms are set. You can also set both keys"
+                    + " in the shared configuration, under defaults/acme.");
     public static final Key<Boolean> ACCOUNT_TERMS = Key.of(
                     "agree-to-terms",
                     ScalarTypes.BOOLEAN,

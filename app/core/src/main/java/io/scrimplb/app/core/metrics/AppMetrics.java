@@ -15,7 +15,7 @@ public final class AppMetrics {
                     + " load balancers.");
     public static final Descriptor CONFIG_CONFLICTS = new Descriptor(
             "scrimp_config_conflicts",
-            "Documents of the shared configuration that were changed on both sides of a partition.");
+            "Documents of the shared configuration that were changed on both sides of a network partition.");
     public static final Descriptor MEMBERS =
             new Descriptor("scrimp_members", "Members of the cluster, including this one.");
     public static final Descriptor MEMBER_CHANGES =

@@ -17,7 +17,7 @@ public enum CoreProblem implements ProblemCode {
     CONFIGURATION_NOT_RELOADED(error(
             "configuration file",
             "The configuration file on {machine} is not in force",
-            "The file is valid again, but the last reload failed.",
+            "The file is valid again, but has not been applied since the last reload failed.",
             "Run 'scrimp reload'.")),
     CONFIGURATION_PARTLY_IGNORED(warning(
             "configuration file",

@@ -39,7 +39,7 @@ final class LocalTargetSchemaTest {
                     'files': {'dir': '/srv', 'root': '/srv'} | use "dir" in "files"
                     'files': {'dir': '/srv', 'no-scripts-in': '**/uploads'} | without wildcards
                     'files': {'dir': '/srv', 'internal': '/a/../b'} | must be a directory within 'dir'
-                    'files': {'dir': '/srv', 'internal': '/'} | would close the whole site
+                    'files': {'dir': '/srv', 'internal': '/'} | would block direct access to the whole site
                     'files': {'dir': '/srv', 'follow-links': 'storage'} | must be true, false or a directory
                     'files': '/srv', 'protocol': 'h2c' | protocol: must be 'http' when 'files' is set
                     'files': '/srv', 'proxy-protocol': 'v2' | proxy-protocol: cannot be combined with 'files'

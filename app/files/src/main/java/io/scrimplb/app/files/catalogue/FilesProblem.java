@@ -17,7 +17,7 @@ public enum FilesProblem implements ProblemCode {
     DISK_NOT_RESPONDING(error(
             Subject.APPLICATION,
             "The disk of {name} is not responding",
-            "{machine} has been waiting for {directory} for more than 10 seconds, so requests get 503.",
+            "{machine} has been trying to read {directory} for more than 10 seconds, so requests get 503.",
             "Check the disk or the network mount, for example with dmesg.")),
     FALLBACK_FILE_MISSING(error(
             Subject.APPLICATION,
@@ -27,24 +27,27 @@ public enum FilesProblem implements ProblemCode {
     LINK_NOT_FOLLOWED(warning(
             Subject.APPLICATION,
             "A symbolic link of {name} is not followed",
-            "The symbolic link {link} is not followed, because it leads out of the served directory to {target}.",
-            "To serve it, add the target's directory to files.follow-links. With 'follow-links: true', or in"
-                    + " an application's own file, the target must be within backend-config.allowed-dirs.")),
+            "The symbolic link {link} is not followed, because its target {target} is outside the"
+                    + " served directory.",
+            "To follow the link, add the target's directory to files.follow-links. If you use"
+                    + " 'follow-links: true' or define the application in apps.d, the target must also be"
+                    + " within backend-config.allowed-dirs.")),
     HTACCESS_UNREADABLE(warning(
             Subject.APPLICATION,
             "An .htaccess file of {name} cannot be read",
             "Requests for {directory} get 403, because its .htaccess cannot be read ({error}).",
             "If the directory is meant to be public, make the file readable or remove it.")),
-    HTACCESS_RULES_IGNORED(
-            warning(
-                    Subject.APPLICATION,
-                    "Access rules of {name} are ignored",
-                    "{directory}/.htaccess has access rules that are ignored ({lines}), so what they protect may be public.",
-                    "Make sure that files.internal, files.no-scripts-in or filters such as auth and allow give the same protection.")),
+    HTACCESS_RULES_IGNORED(warning(
+            Subject.APPLICATION,
+            "Access rules of {name} are ignored",
+            "{directory}/.htaccess has access rules that are ignored ({lines}), so files that should"
+                    + " be protected may be public.",
+            "Recreate these rules with files.internal, files.no-scripts-in, or filters such as 'auth'"
+                    + " and 'allow'.")),
     HTACCESS_SEARCH_INCOMPLETE(unknown(
             Subject.APPLICATION,
             "{directory} is too large to be searched completely for .htaccess files.",
-            "Check the deeper directories for access rules yourself.")),
+            "Check manually whether deeper directories contain .htaccess files with access rules.")),
     FILE_UNREADABLE(error(
             Subject.APPLICATION,
             "A file of {name} cannot be read",

@@ -64,7 +64,7 @@ public final class DiskQueue implements Executor {
     private static final LocalReply BUSY =
             new LocalReply(503, ErrorCause.OVERLOADED, "too many requests are waiting for the disk", 5);
     private static final LocalReply STALLED =
-            new LocalReply(503, ErrorCause.UPSTREAM_TIMEOUT, "the disk of this site is not responding", 5);
+            new LocalReply(503, ErrorCause.UPSTREAM_TIMEOUT, "the disk that stores this site is not responding", 5);
 
     /** Reports that a task was not run, because the queue is full or the disk is not responding. */
     public static final class UnavailableException extends IOException {

@@ -128,7 +128,8 @@ public final class PhpServer {
     }
 
     void refuseLargeBody(LoopCall call) {
-        log("refused a request body of more than " + (DEFAULT_BODY_BYTES >> 20) + " MiB; set body-bytes to allow it");
+        log("refused a request body of more than " + (DEFAULT_BODY_BYTES >> 20)
+                + " MiB; set the 'body-bytes' filter to allow larger bodies");
         call.reply(LocalReply.BODY_TOO_LARGE);
     }
 

@@ -96,13 +96,13 @@ final class ScriptResponse {
     }
 
     private static String describe(IllegalArgumentException invalidHead) {
-        return "the header of a response is not valid: " + invalidHead.getMessage();
+        return "a script sent an invalid response header: " + invalidHead.getMessage();
     }
 
     /** Records that the script has ended. */
     void end() {
         if (!head.isComplete() || bodyLeft > 0) {
-            fail("a script has ended before its response was complete");
+            fail("a script exited before its response was complete");
         } else if (output == Output.OPEN) {
             output = Output.COMPLETE;
         }

@@ -193,7 +193,7 @@ final class FileRequest {
         // Refuse "..", as nginx does. Scripts often append a client-supplied name to a user's directory, and ".." would
         // escape from that directory.
         if (path.isEmpty() || (RequestPath.decode(withoutQuery(target)) + "/").contains("/../")) {
-            logRefusal(target, "it is not a valid absolute path without \"..\"");
+            logRefusal(target, "the path must be a valid absolute path and must not contain \"..\"");
             Response.of(404, cookies).begin(call);
             return;
         }
@@ -207,7 +207,7 @@ final class FileRequest {
                     target,
                     status == 502
                             ? "its directory is not listed in files.internal"
-                            : "there is no such file that may be sent");
+                            : "the file does not exist or is not allowed to be served");
             return sending(Response.of(status, cookies));
         });
     }

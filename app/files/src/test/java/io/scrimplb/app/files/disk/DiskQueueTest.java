@@ -65,7 +65,7 @@ final class DiskQueueTest {
 
         submit("192.0.2.1");
 
-        assertThat(results).containsExactly("the disk of this site is not responding");
+        assertThat(results).containsExactly("the disk that stores this site is not responding");
         assertThat(queue.isStalled()).isTrue();
         releaseThreads();
         await().until(() -> !queue.isStalled());

@@ -14,12 +14,12 @@ public enum FleetProblem implements ProblemCode {
     DNS_NO_READY_BALANCER(warning(
             "dns",
             "DNS answers from {machine} may be outdated",
-            "No load balancer is ready, so clients get the last known addresses, if there are any.",
+            "No load balancer is ready, so DNS queries return the last known addresses, if there are any.",
             "Check /readyz on each load balancer.")),
     DNS_PRIVATE_ADDRESS(warning(
             "dns",
             "DNS answers from {machine} contain a private address",
-            "Clients get the private address {address} along with public ones.",
+            "DNS responses include the private address {address} along with public ones.",
             "Set dns.public-addresses or dns.hand-out on that load balancer.")),
     DNS_PORT_NOT_BOUND(warning(
             "dns",
@@ -53,9 +53,9 @@ public enum FleetProblem implements ProblemCode {
     PARENT_PORTS_EXHAUSTED(warning(
             "parents",
             "{machine} cannot announce everything to its parents",
-            "Some or all of {application} is not announced. Either parents.ports has no free port, or the limit of"
-                    + " {limit} ports is reached.",
-            "Widen parents.ports, or move applications to another branch.")),
+            "One or more versions of {application} are not announced to the parent load balancers."
+                    + " Either parents.ports has no free port, or the limit of {limit} ports is reached.",
+            "Add more ports to parents.ports, or move applications to another child load balancer.")),
     BRANCH_TOO_MANY_VERSIONS(warning(
             "parents",
             "{machine} cannot announce everything to its parents",
@@ -64,7 +64,7 @@ public enum FleetProblem implements ProblemCode {
     BRANCH_PORTS_DIFFER(warning(
             "parents",
             "{machine} cannot announce everything to its parents",
-            "{application} has several listen ports, and only the routes of {port} are announced.",
+            "{application} has several listen ports, and only the routes on port {port} are announced.",
             "Give all backends of the application the same listen-port.")),
     BRANCH_PATHS_DIFFER(warning(
             "parents",
@@ -81,8 +81,8 @@ public enum FleetProblem implements ProblemCode {
     DATABASE_NOTIFICATIONS_LOST(warning(
             "shared configuration",
             "{machine} is polling the database",
-            "Notifications from the database do not arrive, so this load balancer pulls changes every"
-                    + " {seconds} s.",
+            "Notifications from the database do not arrive, so this load balancer polls for changes"
+                    + " every {seconds} s.",
             "Look for a firewall or a connection pool between the load balancer and the database.")),
     DATABASE_UNREACHABLE(warning(
             "shared configuration",
@@ -105,8 +105,8 @@ public enum FleetProblem implements ProblemCode {
     DATABASE_COPY_NOT_SAVED(warning(
             "shared configuration",
             "{machine} cannot save the shared configuration",
-            "The last good copy {file} cannot be written ({error}). If this load balancer restarts while the"
-                    + " database is down, recent changes will be missing.",
+            "The local copy of the shared configuration cannot be written to {file} ({error}). If"
+                    + " this load balancer restarts while the database is down, recent changes will be missing.",
             "Check the free space and the permissions of the state directory.")),
     DATABASE_DOCUMENT_INVALID(warning(
             "shared configuration",
@@ -121,7 +121,7 @@ public enum FleetProblem implements ProblemCode {
     SCALING_SUSPENDED(warning(
             "orchestrator",
             "The orchestrator on {machine} cannot scale",
-            "The master has stopped adding and removing machines.",
+            "The master orchestrator has stopped adding and removing machines.",
             "")),
     SCALING_DOWN_SUSPENDED(warning(
             "orchestrator",
@@ -146,18 +146,19 @@ public enum FleetProblem implements ProblemCode {
     LEDGER_MISSING(warning(
             "orchestrator",
             "The orchestrator on {machine} has no ledger",
-            "The orchestrator has no ledger of its own yet. It waits {seconds} s in case"
-                    + " machines that were ordered earlier are still starting.",
+            "The orchestrator has no ledger (the list of machines that it has ordered) yet. It waits"
+                    + " {seconds} s in case machines that were ordered earlier are still starting.",
             "If no machines are starting, send POST /api/v1/orchestrator/forget.")),
     LEDGER_NOT_SAVED(warning(
             "orchestrator",
             "The orchestrator on {machine} cannot save its ledger",
-            "The ledger cannot be written to state-dir: {error}.",
+            "The ledger (the list of ordered machines) cannot be written to state-dir: {error}.",
             "Check the free space and the permissions of the state directory.")),
     LEDGER_LEASE_TAKEN(warning(
             "orchestrator",
             "The orchestrator on {machine} is waiting for the lease",
-            "Another orchestrator has the lease in the database.",
+            "Another orchestrator holds the database lease, which allows only one orchestrator at a"
+                    + " time to add and remove machines.",
             "")),
     LEDGER_DATABASE_FAILED(warning(
             "orchestrator",

@@ -58,14 +58,12 @@ public final class OrchestratorSchema implements ConfigSection {
             .mandatory();
 
     private static final Key<ProviderType> TYPE = Key.of(
-                    "type",
-                    ScalarTypes.choice("type", ProviderType.class),
-                    "Type of actuator that creates and removes machines.")
+                    "type", ScalarTypes.choice("type", ProviderType.class), "How machines are created and removed.")
             .mandatory();
     private static final Key<String> START = Key.of(
                     "start",
                     ScalarTypes.TEXT,
-                    "Shell commands that start the member on a new machine. $JOIN contains the --join" + " flags.")
+                    "Shell commands that start Scrimp on a new machine. $JOIN contains the --join flags.")
             .mandatory()
             .masked();
     private static final Key<Path> COMMAND = Key.of(

@@ -27,7 +27,9 @@ import java.util.Optional;
 public final class ParentsSchema implements ConfigSection {
 
     static final Key<String> PROVIDER = Key.of(
-                    "provider", ProviderSchema.PROVIDER_TYPE, "Where the addresses of the parents are stored.")
+                    "provider",
+                    ProviderSchema.PROVIDER_TYPE,
+                    "Where the addresses of the parent load balancers are stored.")
             .mandatory();
     static final Key<Values> PROVIDER_CONFIG =
             Key.of("provider-config", ProviderSchema.ANY, "Settings of the provider, listed at the end of this page.");

@@ -77,10 +77,11 @@ final class LastGoodCopy {
         } catch (NoSuchFileException e) {
             LOG.debug("there is no {} yet", file());
         } catch (IOException e) {
-            LOG.error("the last good copy {} cannot be read: {}", file(), IoErrorText.text(e));
+            LOG.error("cannot read {}, the local copy of the shared configuration: {}", file(), IoErrorText.text(e));
         } catch (IllegalArgumentException e) {
             LOG.error(
-                    "the last good copy {} is damaged; it will be rewritten once the documents have been loaded",
+                    "the local copy of the shared configuration in {} is damaged; it will be rewritten once"
+                            + " the documents have been loaded",
                     file());
         }
         return written;

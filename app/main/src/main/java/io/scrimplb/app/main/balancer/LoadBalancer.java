@@ -206,7 +206,8 @@ public final class LoadBalancer implements RunningRole {
         if (proxy.members().hasSleepingApplication()) {
             proxy.handover().leaveNewConnections(ClientGate.LONGEST);
             log.info(
-                    "an application is asleep, so new connections wait up to {} s for the new process",
+                    "an application is stopped by 'sleep-after', so new connections wait up to {} s for the"
+                            + " new load balancer process",
                     ClientGate.LONGEST.toSeconds());
         }
     }

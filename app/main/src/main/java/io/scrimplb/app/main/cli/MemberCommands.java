@@ -156,7 +156,7 @@ record MemberCommands(CommandContext context) {
         }
         String away = names(machines, MachineEntry.AWAY);
         if (!away.isEmpty()) {
-            out.println("These members are absent, and will get the new secret when they return: " + away);
+            out.println("These members are offline and will get the new secret when they return: " + away);
         }
         int tokens = process.get(CredentialResources.TOKENS, CredentialResources.Tokens.class)
                 .tokens()
@@ -165,8 +165,8 @@ record MemberCommands(CommandContext context) {
             out.println("Tokens and invitations that stay valid: " + tokens + "; 'scrimp token list' shows them.");
         }
         out.println("If the old secret has leaked, revoke any entries above that you do not recognize, and"
-                + " start the absent members. Backends that are not listed here need an invitation if they"
-                + " have only the old secret.");
+                + " start the absent members. Any unlisted backend that has only the old secret needs an"
+                + " invitation to rejoin.");
         return late.isEmpty() ? ExitCode.OK : ExitCode.FAILURE;
     }
 

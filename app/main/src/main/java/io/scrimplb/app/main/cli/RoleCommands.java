@@ -98,7 +98,7 @@ record RoleCommands(CommandContext context) {
     private static void logTerms(TlsConfig.Ordering ordering) {
         LoggerFactory.getLogger(RoleCommands.class)
                 .info(
-                        "with --acme you accept the terms of {}",
+                        "by using --acme, you accept the terms of service of {}",
                         ordering.authorityHost()
                                 .map(host -> "the CA at " + host)
                                 .orElse("Let's Encrypt: https://letsencrypt.org/repository/"));

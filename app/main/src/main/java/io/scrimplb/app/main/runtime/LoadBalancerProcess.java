@@ -140,7 +140,9 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
         try {
             Optional<RunningProcess> found = RunningProcess.find(state, SavedStates.DIRECTORY, Version.current());
             if (found.isEmpty()) {
-                log.info("no process uses {}, so there is no load balancer to replace", state.path());
+                log.info(
+                        "no process is using the state directory {}, so there is no load balancer to replace",
+                        state.path());
             }
             return found;
         } catch (HandoverException e) {
@@ -250,7 +252,7 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
         int applications = before.applications();
         int served = next.status().registry().served();
         if (served == 0 && applications > 0) {
-            throw failure("the new configuration finds no application, while the running process serves " + applications
+            throw failure("the new process has no applications, while the running process serves " + applications
                     + "; if the load balancer is meant to have no applications, restart it instead");
         }
         if (served < applications) {

@@ -269,7 +269,7 @@ class RemoveClosedPathsTest {
                 assertThat(lb.scrimp("status").replaceAll("\\s+", " ")).contains("scrimp remove admin"));
         assertThat(lb.scrimp("remove", "admin"))
                 .startsWith("1 ")
-                .contains("has a definition in", "would be deleted", "--yes");
+                .contains("would delete a definition of", "not currently in effect", "--yes");
 
         Files.writeString(lb.file, Files.readString(lb.file).replace(inForce, ""));
         lb.startAgain();

@@ -87,7 +87,8 @@ public enum DoctorFinding implements ProblemCode {
     SEED_FROM_FUTURE(warning(
             "clock",
             "The clocks differ",
-            "The seed {seed} was written at {time}, but the time on this machine is only {now}.",
+            "The load balancer address {seed} was published at {time}, which is in the future"
+                    + " according to this machine's clock ({now}).",
             "Turn on NTP on both machines (timedatectl set-ntp true).")),
     VERSIONS_AGREE(passed("versions", "{peer} runs the same version, {version}.")),
     VERSIONS_DIFFER(warning(
@@ -95,9 +96,11 @@ public enum DoctorFinding implements ProblemCode {
             "The load balancers run different versions",
             "{peer} runs version {other}, and this load balancer runs {version}.",
             "Upgrade the older one.")),
-    NO_SEEDS(passed("seeds", "No seeds are configured. Other machines can join with --join.")),
+    NO_SEEDS(passed(
+            "seeds",
+            "No seeds (addresses of other load balancers) are configured. Other machines can join with --join.")),
     SEEDS_REACHABLE(passed("seeds", "Every seed answers ({count} checked).")),
-    SEED_PUBLISHED(passed("seeds", "The address of this load balancer was published at {location} {seconds} s ago.")),
+    SEED_PUBLISHED(passed("seeds", "The address of this load balancer was published to {location} {seconds} s ago.")),
     SEED_NEVER_PUBLISHED(error(
             "seeds",
             "The address of this load balancer is not published",
@@ -106,7 +109,7 @@ public enum DoctorFinding implements ProblemCode {
     SEED_NOT_RENEWED(error(
             "seeds",
             "The published address of this load balancer is outdated",
-            "It has not been renewed at {location} since {time}: {error}.",
+            "The address stored in {location} has not been refreshed since {time}: {error}.",
             "Check provider-config, and make sure that the seed source is writable.")),
     SEEDS_UNREADABLE(error(
             "seeds",
@@ -208,12 +211,12 @@ public enum DoctorFinding implements ProblemCode {
             "")),
     DNS_TIMED_OUT(unknown("dns", "The name servers did not answer in time for some domains.", "")),
     FILE_LIMIT_SUFFICIENT(
-            passed("limits", "The process may open {limit} files, enough for {connections} connections.")),
+            passed("limits", "The limit on open files is {limit}, which is enough for {connections} connections.")),
     FILE_LIMIT_UNKNOWN(unknown("limits", "This system does not report its limit on open files.", "")),
     FILE_LIMIT_LOW(warning(
             "limits",
             "The limit on open files is too low",
-            "The process may open {limit} files, too few for {connections} connections.",
+            "The limit on open files is {limit}, which is too low for {connections} connections.",
             "Raise the limit (LimitNOFILE={needed} in the systemd unit, or ulimit -n), or lower"
                     + " limits.connections.")),
     FILE_LIMIT_NEAR(error(

@@ -185,7 +185,7 @@ public final class Readiness implements MembershipEvents, Feature {
         // Never reset 'settled' to false. Otherwise, every new backend would briefly make the load balancer unready.
         settled = settled || answered.getAsBoolean() || hasAskedLongEnough();
         if (!settled) {
-            return List.of("backends are still being asked for their applications");
+            return List.of("waiting for the backends to announce their applications");
         }
         if (!certified) {
             List<String> missing = certificates.get();

@@ -76,8 +76,8 @@ public final class SeedPublication implements AutoCloseable {
                 && provider.isRemote()
                 && provider.store().isPresent()) {
             log.warn(
-                    "{} is published at {}, but that address is reachable only from this machine: set bind-address or"
-                            + " advertise-address to an address that other machines can reach",
+                    "the address {} was published to {}, but is reachable only from this machine: set"
+                            + " bind-address or advertise-address to an address that other machines can reach",
                     AddressText.of(first),
                     provider.location());
         }

@@ -18,7 +18,7 @@ public enum RoutingProblem implements ProblemCode {
             Subject.APPLICATION,
             "{name} has no endpoint",
             "It has no running instance.",
-            "Start the application's container or backend, or renew its lease.")),
+            "Start the application's container or backend, or announce the application again through the API.")),
     NO_ENDPOINT_ON_MACHINE(error(
             Subject.APPLICATION,
             "{name} has no endpoint",
@@ -246,7 +246,7 @@ public enum RoutingProblem implements ProblemCode {
     LOCAL_CONNECTION_LIMIT(warning(
             "files and sockets",
             "{machine} is refusing connections to files and sockets",
-            "The process has enough memory for {limit} connections, and is close to that limit.",
+            "The process is close to its limit of {limit} connections, which is determined by its memory.",
             "Give this process a larger heap.")),
     BACKEND_NOT_RESPONDING(warning(
                     "backend",
@@ -283,7 +283,8 @@ public enum RoutingProblem implements ProblemCode {
     BALANCER_ISOLATED(error(
             "seeds",
             "{machine} cannot find its cluster",
-            "This load balancer is alone, and no backend has announced an application to it.",
+            "This load balancer is not connected to any other load balancer, and no backend has"
+                    + " announced an application to it.",
             "")),
     CLUSTER_OPEN(error(
                     "cluster-secret",
@@ -350,8 +351,8 @@ public enum RoutingProblem implements ProblemCode {
             "tunnel of",
             "The tunnel of {name} was refused",
             "The backend's applications are not served. A load balancer accepts at most {limit}"
-                    + " tunnels in total. Join tokens with identical rights share a limit of {token-limit}"
-                    + " tunnels.",
+                    + " tunnels in total. Backends whose join tokens have identical permissions share a limit"
+                    + " of {token-limit} tunnels.",
             "Set 'tunnel' to 'off' on backends in a private network, and then restart this backend.")),
     TOO_MANY_PROBLEMS(warning(
                     "list",

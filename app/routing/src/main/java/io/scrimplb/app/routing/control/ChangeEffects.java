@@ -300,7 +300,7 @@ public final class ChangeEffects {
             }
             checkLogins(object, filters, List.of());
             if (old.equals(now)) {
-                changes.add(object + ": a masked filter value, such as a password or a header, changes");
+                changes.add(object + ": changes a filter value that is masked here, such as a password or a header");
             }
         }
         Set<String> paths = new TreeSet<>(old.keySet());

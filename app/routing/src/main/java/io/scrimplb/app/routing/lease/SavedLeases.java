@@ -33,8 +33,8 @@ public final class SavedLeases {
     public SavedLeases(SavedStates files, ClusterMark cluster, Clock clock) {
         this.file = files.file(
                 "leases.json",
-                "after a restart, applications without a backend process will not be served until they are"
-                        + " announced again");
+                "after a restart, applications that were announced through the API will not be served"
+                        + " until they are announced again");
         this.cluster = cluster;
         this.clock = clock;
     }

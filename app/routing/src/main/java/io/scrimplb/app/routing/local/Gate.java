@@ -129,8 +129,9 @@ final class Gate {
     private void logRefusal(String application, InetAddress from) {
         if (!from.isLoopbackAddress() && refusals.take(Instant.now())) {
             log.warn(
-                    "application {} refused a connection from {}, which is not the address of a load balancer;"
-                            + " if a load balancer does connect from that address, set backend-config.tunnel to 'on'",
+                    "application {} refused a connection from {}, which is not the address of a load"
+                            + " balancer; if the connection did come from a load balancer, set backend-config.tunnel to"
+                            + " 'on'",
                     application,
                     from.getHostAddress());
         }

@@ -140,14 +140,15 @@ record Placements(Plan plan, ApplicationTable applications, OfferIntake intake, 
             boolean waits = applications.waitsForRemoval(entry.name());
             letsIn |= waits;
             if (waits) {
-                lines.add("the earlier protection of " + entry.name()
-                        + " ends, so endpoints with different filters now receive requests");
+                lines.add("the previous access restrictions of " + entry.name()
+                        + " no longer apply, so endpoints with different filters now receive requests");
             } else if (applications.closed().closesRoutes(entry)) {
                 lines.add("the paths of " + entry.name()
                         + " are no longer closed, so other applications can now receive requests for those paths");
             } else {
-                lines.add("the earlier protection of " + entry.name()
-                        + " ends, so an older container with different filters can serve the application again");
+                lines.add(
+                        "the previous access restrictions of " + entry.name()
+                                + " no longer apply, so an older container with different filters can serve the application again");
             }
             if (applications.closed().hasUnreadableDefinition(entry)) {
                 lines.add("the application's definition still cannot be used, so its paths will be closed again at"

@@ -98,8 +98,8 @@ public enum RegistryProblem implements ProblemCode {
             "{source} claims {domains}, which its join token does not allow. The token covers {allowed}.",
             "Use another domain or another token.")),
     DOMAINS_OF_OTHER_TOKEN(notRouted(
-            "{source} claims {domains}, which belongs to a more specific token.",
-            "Join with a token that names the domain, or have the other token revoked.")),
+            "{source} claims {domains}, which is reserved by another join token with a more specific domain.",
+            "Join with a token that explicitly lists the domain, or have the other token revoked.")),
     LISTEN_PORT_INVALID(
             notRouted("{source} asks for port {port}, which is not a valid port number.", "Correct listen-port.")),
     LISTEN_PORT_NOT_ALLOWED(notRouted(
@@ -216,9 +216,9 @@ public enum RegistryProblem implements ProblemCode {
             "")),
     TOO_MANY_CLOSED_PATHS(warning(
                     Subject.APPLICATION,
-                    "The paths of {name} would not stay closed",
-                    "The limit on closed paths has been reached, so another application could get the requests for"
-                            + " {applications} during an outage.",
+                    "The paths of {name} would not stay protected during an outage",
+                    "The load balancer cannot reserve any more protected paths, so another application could"
+                            + " get the requests for {applications} during an outage.",
                     "Run 'scrimp remove' for applications that are gone.")
             .withCondition("unrecorded")),
     PORT_OPEN_TO_ALL(warning(
@@ -284,7 +284,7 @@ public enum RegistryProblem implements ProblemCode {
                     "To let this application use that host, an operator has to set \"owner\": \"{owner}\" in applications/{application}.")),
     HOST_OF_OTHER_OWNER(lostClaim(
             "application {holder} of {owner} already uses {route}.",
-            "To share the host, join with a token that names {host}.")),
+            "To share the host, join with a token that explicitly lists {host}.")),
     NAME_OF_OPERATOR(lostClaim(
             "the operator's application {holder} has priority there.",
             "To let this tenant serve that application, an operator has to set \"owner\": \"{owner}\" in"

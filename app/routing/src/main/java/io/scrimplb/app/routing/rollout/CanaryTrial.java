@@ -82,7 +82,7 @@ record CanaryTrial(
         boolean good = verdict.result() == CanaryJudge.Result.GOOD;
         if (!own.fit() || (good && fitFor.compareTo(rules.stepTime()) < 0)) {
             return undecided("an endpoint was recently unavailable; the roll-out is paused until this version has been"
-                    + " fully healthy for one step");
+                    + " fully healthy for the duration of one step");
         }
         return verdict;
     }

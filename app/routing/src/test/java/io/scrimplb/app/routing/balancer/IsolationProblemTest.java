@@ -24,7 +24,8 @@ class IsolationProblemTest {
 
     @Test
     void itKeepsItsTimeWhenTheReasonChanges() {
-        assertThat(afterTheGracePeriod().orElseThrow().message()).startsWith("No answer. This load balancer is alone");
+        assertThat(afterTheGracePeriod().orElseThrow().message())
+                .startsWith("No answer. This load balancer is not connected to any other load balancer");
 
         why = Optional.of(ClusterProblem.Kind.SEED_UNREACHABLE.of("a member answers"));
         Problem later = isolation.check().orElseThrow();

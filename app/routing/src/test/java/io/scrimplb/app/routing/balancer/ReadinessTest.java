@@ -55,7 +55,7 @@ class ReadinessTest {
     void theWaitForBackendsIsLimited() {
         readiness.start();
         nanos += Readiness.SETTLE_NANOS;
-        assertWaitsFor("still being asked");
+        assertWaitsFor("waiting for the backends to announce");
         nanos++;
         assertThat(readiness.notReady()).isEmpty();
     }
@@ -65,7 +65,7 @@ class ReadinessTest {
         serves = false;
         readiness.start();
         nanos += Readiness.SETTLE_WITHOUT_ROUTES_NANOS;
-        assertWaitsFor("still being asked");
+        assertWaitsFor("waiting for the backends to announce");
         nanos++;
         assertThat(readiness.notReady()).isEmpty();
     }
@@ -76,7 +76,7 @@ class ReadinessTest {
         readiness.replacesAnother();
         readiness.start();
         nanos += Readiness.SETTLE_WHILE_REPLACING_NANOS;
-        assertWaitsFor("still being asked");
+        assertWaitsFor("waiting for the backends to announce");
         nanos++;
         assertThat(readiness.notReady()).isEmpty();
     }
@@ -86,10 +86,10 @@ class ReadinessTest {
         serves = false;
         readiness.start();
         nanos += TimeUnit.SECONDS.toNanos(20);
-        assertWaitsFor("still being asked");
+        assertWaitsFor("waiting for the backends to announce");
         serves = true;
         nanos += Readiness.SETTLE_NANOS;
-        assertWaitsFor("still being asked");
+        assertWaitsFor("waiting for the backends to announce");
         nanos++;
         assertThat(readiness.notReady()).isEmpty();
     }
@@ -102,7 +102,7 @@ class ReadinessTest {
         inNoCluster = false;
         sees(2);
         nanos += Readiness.SETTLE_NANOS;
-        assertWaitsFor("still being asked");
+        assertWaitsFor("waiting for the backends to announce");
         nanos++;
         assertThat(readiness.notReady()).isEmpty();
     }
@@ -114,7 +114,7 @@ class ReadinessTest {
         nanos += 2 * Readiness.SETTLE_WITHOUT_ROUTES_NANOS;
         assertWaitsFor("not in a cluster");
         inNoCluster = false;
-        assertWaitsFor("still being asked");
+        assertWaitsFor("waiting for the backends to announce");
     }
 
     @Test
@@ -129,7 +129,7 @@ class ReadinessTest {
         sees(2);
         isolation = Optional.empty();
         answered = false;
-        assertWaitsFor("still being asked");
+        assertWaitsFor("waiting for the backends to announce");
         answered = true;
         assertThat(readiness.notReady()).isEmpty();
     }
@@ -179,7 +179,7 @@ class ReadinessTest {
         readiness.start();
         nanos += 2 * Readiness.SETTLE_NANOS;
         sees(3);
-        assertWaitsFor("still being asked");
+        assertWaitsFor("waiting for the backends to announce");
     }
 
     private void assertIsolationEndsAfter(long limitNanos) {
@@ -201,7 +201,7 @@ class ReadinessTest {
         nanos += Readiness.SETTLE_NANOS;
         sees(1);
         sees(2);
-        assertWaitsFor("still being asked");
+        assertWaitsFor("waiting for the backends to announce");
         nanos++;
         assertThat(readiness.notReady()).isEmpty();
     }

@@ -126,7 +126,7 @@ final class ChangeEffectsTest {
 
         assertThat(effects(SharedConfig.EMPTY, first)).containsExactly("blog: filters[0].auth.users.anna is ********");
         assertThat(effects(first, config("applications/blog", users.formatted("b".repeat(53)))))
-                .containsExactly("blog: a masked filter value, such as a password or a header, changes");
+                .containsExactly("blog: changes a filter value that is masked here, such as a password or a header");
     }
 
     @Test

@@ -1114,7 +1114,7 @@ class RegistryProtectionTest {
 
         assertThat(closedRoutes("b.test")).isEqualTo(ClosedPaths.MAX_ROUTES_PER_TENANT);
         assertThat(cluster.routes()).contains(CLOSED_ROUTE, "8080 h0.b.test / scrimp:closed");
-        assertThat(cluster.problems()).anyMatch(line -> line.contains("limit on closed paths"));
+        assertThat(cluster.problems()).anyMatch(line -> line.contains("cannot reserve any more protected paths"));
     }
 
     @Test

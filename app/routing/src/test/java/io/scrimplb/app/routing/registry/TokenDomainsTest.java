@@ -35,7 +35,8 @@ final class TokenDomainsTest {
         assertThat(cluster.registry.spec().upstreams())
                 .noneMatch(upstream -> upstream.name().equals("blog@" + BLOG));
         assertThat(cluster.problems())
-                .anyMatch(line -> line.contains(BLOG + ", which belongs to a more specific token"));
+                .anyMatch(line ->
+                        line.contains(BLOG + ", which is reserved by another join token with a more specific domain"));
 
         cluster.registry.tokenDomains(Set.of(ALL));
         assertThat(cluster.membersAt(BLOG)).containsExactly("wide");

@@ -196,7 +196,7 @@ public final class Provider implements AutoCloseable {
                 : "its response is invalid (" + failure.getClass().getSimpleName() + ")";
         String text = MessageExcerpt.ofText(reason);
         if (!text.equals(before) && !closed) {
-            log.warn("login {}: nobody can log in at {}: {}", login, config.issuer(), text);
+            log.warn("login {}: nobody can log in through the identity provider {}: {}", login, config.issuer(), text);
         }
         return text;
     }

@@ -98,9 +98,10 @@ public final class RunningProcess implements AutoCloseable {
                 if (System.nanoTime() - deadline >= 0) {
                     throw new HandoverException(
                             Kind.REFUSED,
-                            "a process uses " + state.path() + " but does not listen at " + socket
-                                    + ". That process runs an older version or belongs to another user; restart it"
-                                    + " instead of replacing it");
+                            "another process is using the state directory " + state.path() + " but is not listening on "
+                                    + socket
+                                    + ". That process runs an older version or belongs to another user; restart it instead of"
+                                    + " replacing it");
                 }
             }
             LockSupport.parkNanos(SEARCH_PAUSE_NANOS);
@@ -206,7 +207,7 @@ public final class RunningProcess implements AutoCloseable {
             if (!held.isEmpty()) {
                 if (!logged) {
                     log.info(
-                            "waiting at most {} s for the deploy or start of {}",
+                            "waiting up to {} s for {} to finish deploying or starting",
                             limit.toSeconds(),
                             String.join(", ", held));
                 }

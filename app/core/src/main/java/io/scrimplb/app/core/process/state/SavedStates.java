@@ -87,8 +87,9 @@ public final class SavedStates implements AutoCloseable {
             directory.hold();
         } catch (IOException e) {
             log.info(
-                    "cannot save state in {}: {}; after a restart, leases and roll-outs will be lost, and"
-                            + " clients will have to wait until the backends respond",
+                    "cannot save state in {}: {}; after a restart, applications announced through the API and"
+                            + " the progress of roll-outs will be lost, and clients will have to wait until the"
+                            + " backends respond",
                     directory.path(),
                     IoErrorText.text(e));
             files.forEach(SavedState::unavailable);

@@ -249,14 +249,14 @@ final class Scaler {
                         giveUp(
                                 ledger.with(machine, present ? State.DRAINING : State.REMOVING),
                                 name + " was not ready within " + wait.toSeconds()
-                                        + " s and is removed; check the image and the start command",
+                                        + " s and is being removed; check the image and the start command",
                                 now);
                     case RUNNING ->
                         step(
                                 ledger.with(machine, State.REMOVING),
                                 warning(
                                         "machine-lost",
-                                        name + " has been away for " + wait.toSeconds() + " s and is removed"));
+                                        name + " has been absent for " + wait.toSeconds() + " s and is being removed"));
                     case DRAINING -> quiet(ledger.with(machine, State.STOPPING));
                     case STOPPING -> quiet(ledger.with(machine, State.REMOVING));
                     case REMOVING, REMOVED ->

@@ -132,7 +132,8 @@ public final class UnixSockets {
     private static void refuseLinkToEngine(Path socket, Path real, List<Path> engines) throws IOException {
         for (Path engine : engines) {
             if (!engines.contains(socket) && Files.exists(engine) && real.equals(engine.toRealPath())) {
-                throw new FileSystemException(null, null, "a link leads to the socket of the container engine");
+                throw new FileSystemException(
+                        null, null, "a symbolic link points to the socket of the container engine");
             }
         }
     }
