@@ -165,6 +165,27 @@ class FirstMachineIT {
     }
 
     @Test
+    void aPhpSiteDoesNotRunUploadedScriptsUnlessItsOwnerAllowsThem() throws Exception {
+        assumeModules(FILES);
+        String php = PhpFpm.start(rig, directory);
+        serveBlog(application("blog"));
+        Path uploads = Files.createDirectories(directory.resolve("site/wp-content/uploads"));
+        Files.writeString(uploads.resolve("shell.php"), "<?php echo 'ran';");
+        String script = "/wp-content/uploads/shell.php";
+        machine.run("add", "app=./site,app.test@" + port);
+        // Name the socket, because --php looks only for the system's php-fpm.
+        String files = "files: {dir: \"%s/site\", php: \"%s\"}".formatted(directory, php);
+        assertThat(edit("app", "s|^files:.*|" + files + "|").awaitExit()).isZero();
+
+        machine.run("add", "app", "--php");
+        assertThat(HttpClientConnection.get(port, "app.test", script).status()).isEqualTo(403);
+
+        assertThat(edit("app", "s|uploads|media|").awaitExit()).isZero();
+        machine.run("add", "app", "--php");
+        assertThat(HttpClientConnection.get(port, "app.test", script).body()).isEqualTo("ran");
+    }
+
+    @Test
     void editSavesOnlyAValidText() throws Exception {
         serveBlog(application("blog"));
         int first = application("first").port();

@@ -214,6 +214,10 @@ final class AddOptions {
         if (php.getAsBoolean() && !files.has("php")) {
             files.put("php", "unix:" + phpSocket());
         }
+        if (php.getAsBoolean() && !files.has("no-scripts-in")) {
+            // WordPress and many other applications store their visitors' files in directories with this name.
+            files.putArray("no-scripts-in").add("uploads");
+        }
         return files;
     }
 
