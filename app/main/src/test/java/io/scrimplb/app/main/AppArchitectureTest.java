@@ -111,7 +111,6 @@ final class AppArchitectureTest {
                         "AdminServer",
                         "ResourceWorkers",
                         "DiskQueue",
-                        "ServedTargets",
                         "Terminal");
     }
 

@@ -1,5 +1,6 @@
 package io.scrimplb.app.files.disk;
 
+import io.scrimplb.app.routing.local.server.DiskQueue;
 import io.netty.buffer.ByteBuf;
 import io.scrimplb.proxy.transport.FileLimit;
 import io.scrimplb.seed.io.IoErrorText;

@@ -1,6 +1,4 @@
-/**
- * Keeps blocking file system calls away from the event loops, and divides the resources that they need among clients.
- */
+/** Temporary files, and the quotas that divide resources among clients. */
 @NullMarked
 package io.scrimplb.app.files.disk;
 

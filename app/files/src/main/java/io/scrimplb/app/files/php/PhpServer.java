@@ -11,7 +11,7 @@ import io.scrimplb.app.core.config.AllowedDirs;
 import io.scrimplb.app.core.process.LogLimiter;
 import io.scrimplb.app.files.catalogue.FilesProblem;
 import io.scrimplb.app.files.catalogue.StatusPage;
-import io.scrimplb.app.files.disk.DiskQueue;
+import io.scrimplb.app.routing.local.server.DiskQueue;
 import io.scrimplb.app.files.disk.TemporaryFiles;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.QuotedText;

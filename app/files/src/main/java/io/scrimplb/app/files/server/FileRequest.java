@@ -1,7 +1,7 @@
 package io.scrimplb.app.files.server;
 
 import io.scrimplb.app.files.catalogue.FilesProblem;
-import io.scrimplb.app.files.disk.DiskQueue;
+import io.scrimplb.app.routing.local.server.DiskQueue;
 import io.scrimplb.app.files.php.PhpScript;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.proxy.exchange.LoopCall;

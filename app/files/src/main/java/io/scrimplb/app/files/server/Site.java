@@ -1,7 +1,7 @@
 package io.scrimplb.app.files.server;
 
 import io.scrimplb.app.core.config.LocalTarget;
-import io.scrimplb.app.files.disk.DiskQueue;
+import io.scrimplb.app.routing.local.server.DiskQueue;
 import io.scrimplb.app.files.disk.TemporaryFiles;
 import io.scrimplb.app.files.php.PhpServer;
 import io.scrimplb.app.routing.local.server.ApplicationProblem;

@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.scrimplb.app.core.config.AllowedDirs;
 import io.scrimplb.app.core.process.Worker;
-import io.scrimplb.app.files.disk.DiskQueue;
+import io.scrimplb.app.routing.local.server.DiskQueue;
 import io.scrimplb.app.files.disk.TemporaryFiles;
 import io.scrimplb.app.routing.local.RawHttp;
 import io.scrimplb.app.routing.local.RawHttp.Reply;

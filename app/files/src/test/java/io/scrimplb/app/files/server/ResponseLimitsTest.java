@@ -2,7 +2,7 @@ package io.scrimplb.app.files.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.files.disk.StubCall;
+import io.scrimplb.app.routing.local.server.StubCall;
 import java.io.IOException;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;

@@ -1,6 +1,7 @@
 package io.scrimplb.app.routing.local;
 
-import io.netty.util.concurrent.DefaultThreadFactory;
+import io.scrimplb.app.routing.local.server.DiskQueue;
+import java.util.concurrent.FutureTask;
 import io.scrimplb.app.core.config.LocalTarget;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.model.problem.Problem;
@@ -24,10 +25,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.SynchronousQueue;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
@@ -58,8 +56,6 @@ final class ServedTargets implements LocalEndpoint.Finder {
      */
     private static final long CHECK_WAIT_MILLIS = 50;
 
-    private static final long IDLE_THREAD_SECONDS = 10;
-
     /** The time limit for examining all directories. It must be shorter than the timeout of {@code scrimp doctor}. */
     private static final Duration EXAMINATION_TIME = Duration.ofSeconds(6);
 
@@ -69,14 +65,7 @@ final class ServedTargets implements LocalEndpoint.Finder {
     private final Worker timer = Worker.named("path-checks");
 
     /** Runs calls that may block. A target occupies at most two threads: one for its check and one for connecting. */
-    private final ExecutorService disk = new ThreadPoolExecutor(
-            0,
-            Integer.MAX_VALUE,
-            IDLE_THREAD_SECONDS,
-            TimeUnit.SECONDS,
-            new SynchronousQueue<>(),
-            new DefaultThreadFactory("scrimp-paths", true),
-            new ThreadPoolExecutor.DiscardPolicy());
+    private final DiskQueue disk = DiskQueue.forSeveralDisks("paths");
 
     private final Map<Served, Target> current = new ConcurrentHashMap<>();
 
@@ -179,7 +168,6 @@ final class ServedTargets implements LocalEndpoint.Finder {
     /** Closes all targets and ports. Does not wait for the disk. */
     void close() {
         timer.close();
-        disk.shutdown();
         open.values().forEach(Target::close);
         if (portServer != null) {
             portServer.close();
@@ -241,7 +229,9 @@ final class ServedTargets implements LocalEndpoint.Finder {
         private void startCheck() {
             if (checking.tryAcquire()) {
                 try {
-                    disk.submit(this::check).get(CHECK_WAIT_MILLIS, TimeUnit.MILLISECONDS);
+                    FutureTask<?> task = new FutureTask<>(this::check, true);
+disk.execute(task);
+task.get(CHECK_WAIT_MILLIS, TimeUnit.MILLISECONDS);
                 } catch (TimeoutException slowDisk) {
                     // Stop waiting. The check continues on its own thread, and schedules the next check when it
                     // finishes.

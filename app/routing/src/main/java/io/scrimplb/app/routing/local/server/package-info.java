@@ -1,4 +1,4 @@
-/** The interface and problem reporting shared by the servers of local applications. */
+/** The disk access, Unix sockets and problem reporting shared by the servers of local applications. */
 @NullMarked
 package io.scrimplb.app.routing.local.server;
 

@@ -1,4 +1,4 @@
-package io.scrimplb.app.files.disk;
+package io.scrimplb.app.routing.local.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -24,6 +24,27 @@ final class DiskQueueTest {
     @AfterEach
     void releaseThreads() {
         disk.release(DiskQueue.MAX_THREADS);
+    }
+
+    @Test
+    void aQueueForSeveralDisksGrowsWhileTasksHangAndThenShrinks() {
+        int hung = 4 * DiskQueue.MAX_THREADS;
+        List<Thread> threads = new CopyOnWriteArrayList<>();
+        queue = DiskQueue.forSeveralDisks("test");
+        for (int i = 0; i < hung; i++) {
+            queue.execute(() -> {
+                threads.add(Thread.currentThread());
+                disk.acquireUninterruptibly();
+            });
+        }
+        await().until(() -> threads.size() == hung);
+
+        disk.release(hung);
+
+        await().until(() -> {
+            queue.execute(() -> {});
+            return threads.stream().filter(Thread::isAlive).count() <= DiskQueue.MAX_THREADS;
+        });
     }
 
     @Test

@@ -1,4 +1,4 @@
-package io.scrimplb.app.files.disk;
+package io.scrimplb.app.routing.local.server;
 
 import io.netty.channel.Channel;
 import io.netty.util.ReferenceCountUtil;
@@ -91,6 +91,7 @@ public final class DiskQueue implements Executor {
 
     private final String name;
     private final long timeoutNanos;
+    private final int maxThreads;
     private final FailureLog bugs = new FailureLog("files");
 
     /** The waiting tasks of each client. The client whose turn is next comes first. */
@@ -110,8 +111,21 @@ public final class DiskQueue implements Executor {
     }
 
     public DiskQueue(String name, Duration timeout) {
+        this(name, timeout, MAX_THREADS);
+    }
+
+    private DiskQueue(String name, Duration timeout, int maxThreads) {
         this.name = name;
         this.timeoutNanos = timeout.toNanos();
+        this.maxThreads = maxThreads;
+    }
+
+    /**
+     * Returns a queue for tasks on unrelated disks. It starts another thread whenever all are busy, so a task that
+     * hangs delays no other task. The caller must limit the number of unfinished tasks.
+     */
+    public static DiskQueue forSeveralDisks(String name) {
+        return new DiskQueue(name, TIMEOUT, Integer.MAX_VALUE);
     }
 
     /**
@@ -167,7 +181,7 @@ public final class DiskQueue implements Executor {
 
     /** Queues a task and returns null, or returns the reason for refusing it. */
     private synchronized @Nullable LocalReply offer(long client, Runnable task, boolean limited) {
-        if (stalledThreads() == MAX_THREADS) {
+        if (stalledThreads() == maxThreads) {
             return STALLED;
         }
         Queue<Runnable> own = waiting.get(client);
@@ -182,7 +196,7 @@ public final class DiskQueue implements Executor {
         waiting.computeIfAbsent(client, key -> new ArrayDeque<>(2)).add(task);
         waitingCount++;
         notify();
-        if (threads < MAX_THREADS && waitingCount > threads - busySinceNanos.size()) {
+        if (threads < maxThreads && waitingCount > threads - busySinceNanos.size()) {
             Thread thread = new Thread(this::runTasks, "disk-" + name);
             thread.setDaemon(true);
             try {
@@ -221,7 +235,9 @@ public final class DiskQueue implements Executor {
     /** Waits for the next task. Returns null if the current thread should end. */
     private synchronized @Nullable Runnable take() {
         busySinceNanos.remove(Thread.currentThread());
-        long deadline = System.nanoTime() + IDLE_NANOS;
+        // Idle threads are woken in rotation, so periodic tasks would keep any number of them alive.
+        boolean surplus = threads - busySinceNanos.size() > MAX_THREADS;
+        long deadline = System.nanoTime() + (surplus ? 0 : IDLE_NANOS);
         try {
             while (waitingCount == 0 && deadline - System.nanoTime() > 0) {
                 TimeUnit.NANOSECONDS.timedWait(this, deadline - System.nanoTime());

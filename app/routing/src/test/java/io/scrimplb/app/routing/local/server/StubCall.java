@@ -1,4 +1,4 @@
-package io.scrimplb.app.files.disk;
+package io.scrimplb.app.routing.local.server;
 
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.scrimplb.proxy.exchange.LoopCall;
