@@ -1,5 +1,12 @@
 package io.scrimplb.app.files.server;
 
+import java.net.InetAddress;
+import io.scrimplb.proxy.transport.ClientAddresses;
+import java.util.Deque;
+import java.util.ArrayDeque;
+import java.util.Set;
+import java.util.HashSet;
+import java.util.Objects;
 import io.scrimplb.app.core.config.ContainedFile;
 import io.scrimplb.app.files.server.DocumentRoot.Entry;
 import io.scrimplb.app.files.server.FileVersions.Checksum;
@@ -12,27 +19,32 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Computes the complete checksums of a site's large files, one file at a time and in short steps. No file stays open
- * between steps. Thread-safe; the lock is never held during disk I/O.
+ * Computes the complete checksums of a site's large files, in short steps. Clients take turns after each step, so one
+ * client's huge file does not hold up the files of others. No file stays open between steps.
+ *
+ * <p>Thread-safe; the lock is never held during disk I/O.
  */
 final class BackgroundChecksums {
     /** Maximum number of files waiting for a checksum. Further files are skipped until they are requested again. */
     static final int MAX_PENDING = 64;
 
-    /**
-     * The size of the largest file that gets a complete checksum. Without a limit, a huge sparse file could occupy a
-     * thread for days.
-     */
+    /** The limit for one IPv4 address or IPv6 network. A file counts for the client that requested it first. */
+    static final int MAX_PENDING_PER_CLIENT = MAX_PENDING / 8;
+
+    /** Larger files are never read, because a sparse file could otherwise occupy a thread for days. */
     static final long MAX_FILE_BYTES = 64L << 30;
 
     private static final int STEP_BYTES = 512 * 1024;
 
-    private record Job(Entry entry, Stamp stamp, long size) {}
+    /** @param position the number of bytes that {@code checksum} covers */
+    private record Job(Entry entry, Stamp stamp, long size, Checksum checksum, long position) {}
 
     private final Executor disk;
 
-    /** The unfinished checksum jobs. The first job is in progress. */
-    private final Map<Stamp, Job> pending = new LinkedHashMap<>();
+    private final Set<Stamp> pending = new HashSet<>();
+
+    /** The unfinished files of each client. The first job of the first client is the one in progress. */
+    private final Map<Long, Deque<Job>> jobsByClient = new LinkedHashMap<>();
 
     /**
      * The finished checksums of large files. They are expensive to compute, so they have their own cache, where small
@@ -47,13 +59,16 @@ final class BackgroundChecksums {
     }
 
     /** Returns the checksum of a file if it is known. Otherwise, schedules its computation and returns null. */
-    synchronized @Nullable Long request(Entry entry, Stamp stamp, long size) {
+    synchronized @Nullable Long request(Entry entry, Stamp stamp, long size, InetAddress client) {
         Long checksum = finished.get(stamp);
-        if (checksum == null && size <= MAX_FILE_BYTES && pending.size() < MAX_PENDING) {
-            boolean idle = pending.isEmpty();
-            pending.putIfAbsent(stamp, new Job(entry, stamp, size));
-            if (idle) {
-                startNext();
+        if (checksum == null && size <= MAX_FILE_BYTES && pending.size() < MAX_PENDING && !pending.contains(stamp)) {
+            Deque<Job> jobs = jobsByClient.computeIfAbsent(ClientAddresses.clientKey(client), key -> new ArrayDeque<>());
+            if (jobs.size() < MAX_PENDING_PER_CLIENT) {
+                jobs.add(new Job(entry, stamp, size, new Checksum(), 0));
+                pending.add(stamp);
+                if (pending.size() == 1) {
+                    startNext();
+                }
             }
         }
         return checksum;
@@ -64,36 +79,43 @@ final class BackgroundChecksums {
     }
 
     private void startNext() {
-        Job job = pending.values().iterator().next();
-        disk.execute(() -> step(job, new Checksum(), 0));
+        Job job = jobsByClient.values().iterator().next().getFirst();
+        disk.execute(() -> step(job));
     }
 
-    private void step(Job job, Checksum checksum, long position) {
+    private void step(Job job) {
         if (closed) {
             return;
         }
-        long end = Math.min(position + STEP_BYTES, job.size());
+        long end = Math.min(job.position() + STEP_BYTES, job.size());
         boolean valid;
         try (FileChannel file =
                 ContainedFile.openFile(job.entry().base(), job.entry().real())) {
-            checksum.add(file, position, end);
+            job.checksum().add(file, job.position(), end);
             valid = Stamp.of(job.entry()).equals(job.stamp());
         } catch (IOException unreadable) {
             // The next request for the file either reports the error or schedules another attempt.
             valid = false;
         }
-        if (valid && end < job.size()) {
-            disk.execute(() -> step(job, checksum, end));
-        } else {
-            finish(job, valid ? checksum : null);
-        }
+        endTurn(valid, end);
     }
 
-    private synchronized void finish(Job job, @Nullable Checksum checksum) {
-        if (checksum != null) {
-            FileVersions.remember(finished, job.stamp(), checksum.value());
+    /** Records the result of a step, and moves its client to the end of the queue. */
+    private synchronized void endTurn(boolean valid, long position) {
+        long client = jobsByClient.keySet().iterator().next();
+        Deque<Job> jobs = Objects.requireNonNull(jobsByClient.remove(client));
+        Job job = jobs.removeFirst();
+        if (valid && position < job.size()) {
+            jobs.addFirst(new Job(job.entry(), job.stamp(), job.size(), job.checksum(), position));
+        } else {
+            pending.remove(job.stamp());
+            if (valid) {
+                FileVersions.remember(finished, job.stamp(), job.checksum().value());
+            }
         }
-        pending.remove(job.stamp());
+        if (!jobs.isEmpty()) {
+            jobsByClient.put(client, jobs);
+        }
         if (!pending.isEmpty()) {
             startNext();
         }

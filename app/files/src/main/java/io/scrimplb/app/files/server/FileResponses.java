@@ -120,7 +120,7 @@ final class FileResponses {
         Response response = null;
         try {
             long size = file.size();
-            Validators version = site.versions().of(entry, file, size, encoding, site.checksums());
+            Validators version = site.versions().of(entry, file, size, encoding, site.checksums(), request.client());
             provisional = version.isProvisional();
             if (version.failsPrecondition(request)) {
                 return Response.of(412);

@@ -1,5 +1,6 @@
 package io.scrimplb.app.files.server;
 
+import java.net.InetAddress;
 import io.scrimplb.app.files.server.DocumentRoot.Entry;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -82,7 +83,7 @@ final class FileVersions {
      * @param encoding the encoding of a precompressed file. It gives the tag a suffix such as {@code .gzip}, which
      *     deliberately differs from {@code -gzip}, the suffix for responses compressed by a load balancer
      */
-    Validators of(Entry entry, FileChannel file, long size, Optional<String> encoding, BackgroundChecksums background)
+    Validators of(Entry entry, FileChannel file, long size, Optional<String> encoding, BackgroundChecksums background, InetAddress client)
             throws IOException {
         Stamp stamp = Stamp.of(entry);
         boolean settled = Objects.equals(stamp.inode(), entry.attributes().fileKey())
@@ -116,7 +117,7 @@ final class FileVersions {
         // have two versions with the same date.
         boolean timeIsReliable = !Validators.isPlaceholder(modified)
                 && noteVersion(new DatedPath(entry.path().hashCode(), modified), tag);
-        Long complete = provisional && settled ? background.request(entry, stamp, size) : null;
+        Long complete = provisional && settled ? background.request(entry, stamp, size, client) : null;
         return new Validators(
                 quote(complete == null ? tag : tag(size, complete), encoding),
                 provisional ? Optional.of(quote(tag, encoding)) : Optional.empty(),

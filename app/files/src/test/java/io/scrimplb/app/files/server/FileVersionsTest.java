@@ -29,6 +29,7 @@ final class FileVersionsTest {
 
     private final Queue<Runnable> steps = new ArrayDeque<>();
     private final BackgroundChecksums background = new BackgroundChecksums(steps::add);
+    private InetAddress client = InetAddress.getLoopbackAddress();
     private Instant fileTime = Instant.parse("2024-01-01T00:00:00Z");
 
     @TempDir
@@ -74,14 +75,14 @@ final class FileVersionsTest {
         Validators first = validators(entry);
         FileChannel closed = FileChannel.open(entry.real());
         closed.close();
-        assertThat(versions.of(entry, closed, 1, Optional.empty(), background)).isEqualTo(first);
+        assertThat(versions.of(entry, closed, 1, Optional.empty(), background, client)).isEqualTo(first);
 
         for (int i = 0; i < FileVersions.MAX_CHECKSUMS; i++) {
             validators(write("other" + i, 1, 0, 1));
         }
 
         Assertions.assertThatIOException()
-                .isThrownBy(() -> versions.of(entry, closed, 1, Optional.empty(), background));
+                .isThrownBy(() -> versions.of(entry, closed, 1, Optional.empty(), background, client));
     }
 
     @Test
@@ -144,12 +145,44 @@ final class FileVersionsTest {
         assertThat(steps).isEmpty();
 
         for (int i = 0; i < BackgroundChecksums.MAX_PENDING; i++) {
+            client = InetAddress.getByName("192.0.2." + i);
             validators(writeLarge("video" + i, 1));
         }
         assertThat(steps).hasSize(1);
         DocumentRoot.Entry extra = writeLarge("extra", 1);
         assertThat(afterReading(extra).isProvisional()).isTrue();
         assertThat(afterReading(extra).isProvisional()).isFalse();
+    }
+
+    @Test
+    void aNetworkThatFillsItsShareLeavesRoomForOthers() throws IOException {
+        List<DocumentRoot.Entry> flood = new ArrayList<>();
+        for (int i = 0; i < BackgroundChecksums.MAX_PENDING; i++) {
+            client = InetAddress.getByName("2001:db8::" + i);
+            flood.add(writeLarge("video" + i, 1));
+            validators(flood.get(i));
+        }
+        client = InetAddress.getByName("192.0.2.1");
+
+        assertThat(afterReading(writeLarge("other", 1)).isProvisional()).isFalse();
+        for (int i = 0; i < flood.size(); i++) {
+            assertThat(validators(flood.get(i)).isProvisional()).isEqualTo(i >= BackgroundChecksums.MAX_PENDING_PER_CLIENT);
+        }
+    }
+
+    @Test
+    void aHugeFileDoesNotHoldUpAnotherClient() throws IOException {
+        validators(write("huge", BackgroundChecksums.MAX_FILE_BYTES, 0, 1));
+        client = InetAddress.getByName("192.0.2.1");
+        DocumentRoot.Entry other = writeLarge("other", 1);
+        validators(other);
+
+        // The smaller file needs 17 steps, and gets every second turn.
+        for (int i = 0; i < 2 * 17; i++) {
+            steps.remove().run();
+        }
+
+        assertThat(validators(other).isProvisional()).isFalse();
     }
 
     private Validators afterReading(DocumentRoot.Entry entry) throws IOException {
@@ -190,7 +223,7 @@ final class FileVersionsTest {
 
     private Validators validators(DocumentRoot.Entry entry) throws IOException {
         try (FileChannel file = FileChannel.open(entry.real())) {
-            return versions.of(entry, file, file.size(), Optional.empty(), background);
+            return versions.of(entry, file, file.size(), Optional.empty(), background, client);
         }
     }
 }
