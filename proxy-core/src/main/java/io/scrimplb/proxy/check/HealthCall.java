@@ -114,6 +114,9 @@ final class HealthCall implements LoopCall {
     public void holdMemory(long bytes) {}
 
     @Override
+    public void discardRequestBody() {}
+
+    @Override
     public void holdBuffers(long bytes) {}
 
     @Override

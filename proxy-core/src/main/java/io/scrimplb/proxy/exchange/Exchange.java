@@ -376,10 +376,15 @@ public final class Exchange {
         return request.done();
     }
 
+    /** Returns whether the response may depend on a part of the request body that has not been read yet. */
+    public boolean needsMoreBody() {
+        return !request.done() && !request.isDiscarding();
+    }
+
     /** Returns whether the endpoint currently cannot accept more of the request body. */
     public boolean endpointIsFull() {
         EndpointStream to = endpoint;
-        return to != null && !to.isWritable();
+        return to != null && (!to.isWritable() || request.hasReachedDiscardLimit());
     }
 
     public void flushEndpoint() {

@@ -29,6 +29,12 @@ public interface LoopCall extends Responder.Call {
     /** Starts a streamed response with a head that has been encoded in advance. */
     void sendHead(EncodedHead head);
 
+    /**
+     * Discards the rest of the request body without parsing it, so that it cannot disturb the response. The response
+     * head must have been sent. If the body was incomplete at that time, an HTTP/1.x connection closes after the response.
+     */
+    void discardRequestBody();
+
     /** Like {@link #write(ByteBuffer)}, but takes ownership of the buffer instead of copying it. */
     void write(ByteBuf data);
 

@@ -21,6 +21,9 @@ public final class OutgoingRequest {
      */
     private static final int KEPT_BYTES = 16 * 1024;
 
+    /** Once this much of an unwanted body has been discarded, the proxy stops reading it until the response ends. */
+    private static final int MAX_DISCARDED_BYTES = 32 << 20;
+
     private final MessageBody body = new MessageBody();
 
     /** The request head followed by the buffered part of the body. */
@@ -36,6 +39,8 @@ public final class OutgoingRequest {
     private boolean worthKeeping;
     private long endNanos;
     private long maxBytes;
+    private boolean discarding;
+    private long discardedBytes;
 
     /**
      * Prepares to read the body declared by a request head.
@@ -45,6 +50,8 @@ public final class OutgoingRequest {
      */
     public void begin(RequestHead head, boolean framed) {
         moreSent = false;
+        discarding = false;
+        discardedBytes = 0;
         maxBytes = Long.MAX_VALUE;
         kept = true;
         idempotent = head.idempotent();
@@ -139,6 +146,19 @@ public final class OutgoingRequest {
         }
     }
 
+    /** Stops parsing the body. An HTTP/1.x request then never ends, so no later byte can start another request. */
+    void startDiscarding() {
+        discarding = true;
+    }
+
+    boolean isDiscarding() {
+        return discarding;
+    }
+
+    boolean hasReachedDiscardLimit() {
+        return discardedBytes >= MAX_DISCARDED_BYTES;
+    }
+
     /** Records when the first part of the request was sent to the endpoint. */
     void markSent(long nowNanos) {
         endNanos = nowNanos;
@@ -147,6 +167,11 @@ public final class OutgoingRequest {
     /** Consumes more of the body. Returns the bytes that the caller has to send, or null if there are none. */
     @Nullable
     ByteBuf nextPart(ByteBuf in, ByteBufAllocator allocator, long nowNanos) throws MalformedBodyException {
+        if (discarding) {
+            discardedBytes += in.readableBytes();
+            in.skipBytes(in.readableBytes());
+            return null;
+        }
         return recordPart(take(in, allocator), nowNanos);
     }
 

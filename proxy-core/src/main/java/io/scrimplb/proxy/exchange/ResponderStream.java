@@ -366,6 +366,17 @@ public final class ResponderStream implements EndpointStream {
         }
 
         @Override
+        public void discardRequestBody() {
+            if (takesBody() && !requestEnded) {
+                unread.release();
+                unread = Unpooled.EMPTY_BUFFER;
+                Exchange current = Objects.requireNonNull(exchange);
+                current.request().startDiscarding();
+                current.endpointWritable();
+            }
+        }
+
+        @Override
         public void write(ByteBuffer data) {
             write(TightAllocator.INSTANCE.directBuffer(data.remaining()).writeBytes(data.duplicate()));
         }

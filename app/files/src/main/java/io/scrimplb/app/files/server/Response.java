@@ -55,6 +55,7 @@ record Response(EncodedHead head, ByteBuf start, @Nullable Body rest) {
     void begin(LoopCall call) {
         try {
             call.sendHead(head);
+            call.discardRequestBody();
         } catch (RuntimeException | Error e) {
             start.release();
             throw e;

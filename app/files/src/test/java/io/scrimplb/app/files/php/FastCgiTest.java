@@ -5,6 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import java.net.Socket;
+import java.time.Duration;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.routing.local.RawHttp;
 import io.scrimplb.app.routing.local.RawHttp.Reply;
@@ -229,15 +236,56 @@ final class FastCgiTest {
         }
     }
 
+    @ParameterizedTest
+    @CsvSource({"not a chunk, false", "not a chunk, true", "0, false", "0, true"})
+    void nothingAfterAnUnwantedBodyIsTakenForARequest(String chunk, boolean halfCloses) throws IOException {
+        int size = 8 << 20;
+        site.write("big.txt", "x".repeat(size));
+        Socket socket = new Socket();
+        try (RawHttp client = new RawHttp(socket, port)) {
+            client.begin("GET /big.txt", "Transfer-Encoding: chunked");
+            client.head();
+            client.send(chunk + "\r\n\r\n");
+            client.begin("GET /a.txt");
+            if (halfCloses) {
+                socket.shutdownOutput();
+            }
+
+            assertThat(client.bytes(size).length()).isEqualTo(size);
+            assertThatThrownBy(client::head).isInstanceOf(EOFException.class);
+        }
+    }
+
     @Test
-    void aBodyThatNoScriptWantsDoesNotDisturbTheResponse() throws IOException {
+    void anUnwantedBodyIsReadOnlyUpToALimit() throws IOException {
+        site.write("big.txt", "x".repeat(8 << 20));
+        String mebibyte = "x".repeat(1 << 20);
+        AtomicInteger sent = new AtomicInteger();
+        try (RawHttp client = new RawHttp(port)) {
+            client.begin("GET /big.txt", "Transfer-Encoding: chunked");
+            client.head();
+            FutureTask<Integer> upload = new FutureTask<>(() -> {
+                while (sent.incrementAndGet() < 100) {
+                    client.send(mebibyte);
+                }
+                return sent.get();
+            });
+            new Thread(upload).start();
+
+            await().until(() -> sent.get() >= 32);
+            assertThat(upload).failsWithin(Duration.ofSeconds(1)).withThrowableOfType(TimeoutException.class);
+        }
+    }
+
+    @Test
+    void aBodyThatNoScriptWantsIsDiscardedWithoutParsing() throws IOException {
         int size = 8 << 20;
         site.write("big.txt", "x".repeat(size));
         try (RawHttp client = new RawHttp(port)) {
             client.begin("GET /big.txt", "Transfer-Encoding: chunked", "Cookie: " + "c".repeat(100_000));
             assertThat(client.head().header("connection")).isEqualTo("close");
 
-            client.send("8\r\nunwanted\r\n");
+            client.send("not a chunk\r\n");
 
             assertThat(client.bytes(size).length()).isEqualTo(size);
         }
