@@ -376,9 +376,12 @@ public final class Exchange {
         return request.done();
     }
 
-    /** Returns whether the response may depend on a part of the request body that has not been read yet. */
-    public boolean needsMoreBody() {
-        return !request.done() && !request.isDiscarding();
+    /**
+     * Returns whether the exchange continues when the client has ended its output. A load balancer does that only to
+     * abort a request, so a script must then be released.
+     */
+    public boolean survivesHalfClose() {
+        return request.isDiscarding() || (request.done() && !isFromLoadBalancer());
     }
 
     /** Returns whether the endpoint currently cannot accept more of the request body. */

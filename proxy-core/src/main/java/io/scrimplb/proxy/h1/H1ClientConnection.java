@@ -235,7 +235,7 @@ public final class H1ClientConnection extends SweepableHandler {
             if (stream.isWritable()) {
                 close(false);
             }
-        } else if (current.facts().upgrades() || (input.isEmpty() && current.needsMoreBody())) {
+        } else if (current.facts().upgrades() || (input.isEmpty() && !current.survivesHalfClose())) {
             context().close();
         }
     }

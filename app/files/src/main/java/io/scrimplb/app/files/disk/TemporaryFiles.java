@@ -1,7 +1,7 @@
 package io.scrimplb.app.files.disk;
 
-import io.scrimplb.app.routing.local.server.DiskQueue;
 import io.netty.buffer.ByteBuf;
+import io.scrimplb.app.routing.local.server.DiskQueue;
 import io.scrimplb.proxy.transport.FileLimit;
 import io.scrimplb.seed.io.IoErrorText;
 import java.io.Closeable;

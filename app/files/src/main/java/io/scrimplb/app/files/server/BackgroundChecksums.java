@@ -1,20 +1,20 @@
 package io.scrimplb.app.files.server;
 
-import java.net.InetAddress;
-import io.scrimplb.proxy.transport.ClientAddresses;
-import java.util.Deque;
-import java.util.ArrayDeque;
-import java.util.Set;
-import java.util.HashSet;
-import java.util.Objects;
 import io.scrimplb.app.core.config.ContainedFile;
 import io.scrimplb.app.files.server.DocumentRoot.Entry;
 import io.scrimplb.app.files.server.FileVersions.Checksum;
 import io.scrimplb.app.files.server.FileVersions.Stamp;
+import io.scrimplb.proxy.transport.ClientAddresses;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.nio.channels.FileChannel;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
@@ -62,7 +62,8 @@ final class BackgroundChecksums {
     synchronized @Nullable Long request(Entry entry, Stamp stamp, long size, InetAddress client) {
         Long checksum = finished.get(stamp);
         if (checksum == null && size <= MAX_FILE_BYTES && pending.size() < MAX_PENDING && !pending.contains(stamp)) {
-            Deque<Job> jobs = jobsByClient.computeIfAbsent(ClientAddresses.clientKey(client), key -> new ArrayDeque<>());
+            Deque<Job> jobs =
+                    jobsByClient.computeIfAbsent(ClientAddresses.clientKey(client), key -> new ArrayDeque<>());
             if (jobs.size() < MAX_PENDING_PER_CLIENT) {
                 jobs.add(new Job(entry, stamp, size, new Checksum(), 0));
                 pending.add(stamp);

@@ -1,9 +1,9 @@
 package io.scrimplb.app.files.server;
 
 import io.scrimplb.app.files.catalogue.FilesProblem;
-import io.scrimplb.app.routing.local.server.DiskQueue;
 import io.scrimplb.app.files.php.PhpScript;
 import io.scrimplb.app.model.problem.QuotedText;
+import io.scrimplb.app.routing.local.server.DiskQueue;
 import io.scrimplb.proxy.exchange.LoopCall;
 import io.scrimplb.proxy.filter.RequestInfo;
 import io.scrimplb.proxy.http.HttpHeader;

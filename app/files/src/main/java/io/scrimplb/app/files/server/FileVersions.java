@@ -1,8 +1,8 @@
 package io.scrimplb.app.files.server;
 
-import java.net.InetAddress;
 import io.scrimplb.app.files.server.DocumentRoot.Entry;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -83,7 +83,13 @@ final class FileVersions {
      * @param encoding the encoding of a precompressed file. It gives the tag a suffix such as {@code .gzip}, which
      *     deliberately differs from {@code -gzip}, the suffix for responses compressed by a load balancer
      */
-    Validators of(Entry entry, FileChannel file, long size, Optional<String> encoding, BackgroundChecksums background, InetAddress client)
+    Validators of(
+            Entry entry,
+            FileChannel file,
+            long size,
+            Optional<String> encoding,
+            BackgroundChecksums background,
+            InetAddress client)
             throws IOException {
         Stamp stamp = Stamp.of(entry);
         boolean settled = Objects.equals(stamp.inode(), entry.attributes().fileKey())

@@ -75,7 +75,8 @@ final class FileVersionsTest {
         Validators first = validators(entry);
         FileChannel closed = FileChannel.open(entry.real());
         closed.close();
-        assertThat(versions.of(entry, closed, 1, Optional.empty(), background, client)).isEqualTo(first);
+        assertThat(versions.of(entry, closed, 1, Optional.empty(), background, client))
+                .isEqualTo(first);
 
         for (int i = 0; i < FileVersions.MAX_CHECKSUMS; i++) {
             validators(write("other" + i, 1, 0, 1));
@@ -166,7 +167,8 @@ final class FileVersionsTest {
 
         assertThat(afterReading(writeLarge("other", 1)).isProvisional()).isFalse();
         for (int i = 0; i < flood.size(); i++) {
-            assertThat(validators(flood.get(i)).isProvisional()).isEqualTo(i >= BackgroundChecksums.MAX_PENDING_PER_CLIENT);
+            assertThat(validators(flood.get(i)).isProvisional())
+                    .isEqualTo(i >= BackgroundChecksums.MAX_PENDING_PER_CLIENT);
         }
     }
 

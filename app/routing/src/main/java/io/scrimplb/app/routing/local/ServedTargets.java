@@ -1,7 +1,5 @@
 package io.scrimplb.app.routing.local;
 
-import io.scrimplb.app.routing.local.server.DiskQueue;
-import java.util.concurrent.FutureTask;
 import io.scrimplb.app.core.config.LocalTarget;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.model.problem.Problem;
@@ -9,6 +7,7 @@ import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.local.LocalApplications.Served;
 import io.scrimplb.app.routing.local.server.ApplicationProblem;
+import io.scrimplb.app.routing.local.server.DiskQueue;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Application;
 import io.scrimplb.proxy.spec.LocalEndpoint;
@@ -25,6 +24,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -230,8 +230,8 @@ final class ServedTargets implements LocalEndpoint.Finder {
             if (checking.tryAcquire()) {
                 try {
                     FutureTask<?> task = new FutureTask<>(this::check, true);
-disk.execute(task);
-task.get(CHECK_WAIT_MILLIS, TimeUnit.MILLISECONDS);
+                    disk.execute(task);
+                    task.get(CHECK_WAIT_MILLIS, TimeUnit.MILLISECONDS);
                 } catch (TimeoutException slowDisk) {
                     // Stop waiting. The check continues on its own thread, and schedules the next check when it
                     // finishes.
