@@ -1,5 +1,6 @@
 package io.scrimplb.app.it;
 
+import static io.scrimplb.app.main.BuiltModules.assumeModules;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -9,6 +10,7 @@ import io.scrimplb.app.access.auth.CookieClient;
 import io.scrimplb.app.access.auth.oidc.TestProvider;
 import io.scrimplb.app.routing.local.RawHttp;
 import io.scrimplb.app.routing.local.RawHttp.Reply;
+import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.testing.LocalHttp;
 import io.scrimplb.testing.Part;
 import java.io.IOException;
@@ -25,9 +27,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
-/** Runs scripts on a real php-fpm with five workers, served by a load balancer and by a backend. */
+/** Runs scripts on a real php-fpm with five workers, served by a load balancer or a backend, also below a parent. */
 class PhpIT {
     private static final int WORKERS = 5;
     private static final int DOWNLOAD_BYTES = 16_000_000;
@@ -72,16 +74,16 @@ class PhpIT {
 
     private final int port = Ports.listen();
 
-    @ParameterizedTest(name = "on a backend: {0}")
-    @ValueSource(booleans = {false, true})
+    @ParameterizedTest(name = "on a backend: {0}, below a parent: {1}")
+    @CsvSource({"false, false", "true, false", "false, true", "true, true"})
     @Tag(Part.PROGRAMS)
-    void scriptsBehaveAsApplicationsExpect(boolean onBackend) throws Exception {
+    void scriptsBehaveAsApplicationsExpect(boolean onBackend, boolean belowParent) throws Exception {
         try (TestProvider provider = new TestProvider(Clock.systemUTC());
                 LocalHttp login = new LocalHttp(exchange -> {
                     exchange.getResponseHeaders().add("X-Authentik-Username", "ben");
                     LocalHttp.text(exchange, 200, "OK");
                 })) {
-            start(onBackend, login.url(), provider.url());
+            start(onBackend, belowParent, login.url(), provider.url());
             slowDownloadsFreeTheirWorkers();
             outputIsStreamed();
             bodiesHaveADefaultLimit();
@@ -160,6 +162,10 @@ class PhpIT {
         String target = "/shop/index.php/cart?show=SCRIPT_NAME,PHP_SELF,PATH_INFO,REQUEST_URI";
         assertThat(ask("GET " + target, "Host: shop.test", PASSWORD).body())
                 .isEqualTo("/shop/index.php /shop/index.php/cart /cart " + target);
+        String server = "GET /?show=SERVER_NAME,SERVER_ADDR,REQUEST_SCHEME,HTTPS,REMOTE_ADDR,HTTP_SCRIMP_CGI";
+        assertThat(ask(server, "X-Forwarded-Proto: https", "X-Forwarded-For: 192.0.2.1")
+                        .body())
+                .isEqualTo("site.test 127.0.0.1 http - 127.0.0.1 -");
         try (Socket socket = new Socket("127.0.0.1", port, InetAddress.getByName("127.0.0.9"), 0)) {
             String request =
                     "GET /?show=SERVER_PROTOCOL,REMOTE_ADDR,REMOTE_PORT,SERVER_PORT HTTP/1.0\r\nHost: site.test\r\n\r\n";
@@ -181,7 +187,25 @@ class PhpIT {
         return RawHttp.ask(port, request, headers);
     }
 
-    private void start(boolean onBackend, String loginUrl, String issuer) throws Exception {
+    /** Starts the root of a tree, and returns the {@code parents} section for its child. */
+    private ObjectNode startParent(String tunnel) throws Exception {
+        assumeModules("fleet");
+        String secret = ClusterSecret.generate().reveal();
+        Site root = new Site(rig, Files.createDirectory(directory.resolve("root")));
+        root.balancer(config -> config.put("cluster-name", "root").put("cluster-secret", secret));
+        ObjectNode parents = new ObjectMapper().createObjectNode();
+        parents.put("provider", "file")
+                .put("cluster-name", "root")
+                .put("cluster-secret", secret)
+                .put("tunnel", tunnel)
+                .put("bind-address", "127.0.0.1")
+                .put("port", 0)
+                .putObject("provider-config")
+                .put("path", root.seedFile().toString());
+        return parents;
+    }
+
+    private void start(boolean onBackend, boolean belowParent, String loginUrl, String issuer) throws Exception {
         Path files = directory.resolve("site");
         Files.writeString(Files.createDirectories(files.resolve("private")).resolve("a.txt"), "private");
         Files.writeString(files.resolve("index.php"), SCRIPT);
@@ -190,8 +214,12 @@ class PhpIT {
         JsonNode applications =
                 new ObjectMapper().readTree(APPLICATIONS.replace("SITE", served).replace('\'', '"'));
         Site site = new Site(rig, directory);
+        ObjectNode parents = belowParent ? startParent(onBackend ? "off" : "on") : null;
         site.balancer(config -> {
             ObjectNode settings = config.withObjectProperty("load-balancer-config");
+            if (parents != null) {
+                settings.set("parents", parents);
+            }
             settings.putArray("logins")
                     .addObject()
                     .put("name", "sso")

@@ -31,7 +31,10 @@ final class BackgroundChecksums {
     /** The limit for one IPv4 address or IPv6 network. A file counts for the client that requested it first. */
     static final int MAX_PENDING_PER_CLIENT = MAX_PENDING / 8;
 
-    /** Larger files are never read, because a sparse file could otherwise occupy a thread for days. */
+    /**
+     * The size of the largest file that gets a complete checksum. Without a limit, a huge sparse file could occupy a
+     * thread for days.
+     */
     static final long MAX_FILE_BYTES = 64L << 30;
 
     private static final int STEP_BYTES = 512 * 1024;
