@@ -4,6 +4,7 @@ import io.netty.channel.Channel;
 import io.scrimplb.proxy.routing.ListenerHandle;
 import io.scrimplb.proxy.transport.ClientAddresses;
 import io.scrimplb.proxy.transport.HostSilence;
+import io.scrimplb.proxy.transport.LingeringClose;
 import io.scrimplb.proxy.transport.Loop;
 import java.net.InetAddress;
 
@@ -71,8 +72,12 @@ public final class PauseAllowance {
         Loop loop = resources.loop();
         if (decidedSweep != loop.memory().sweeps()) {
             decidedSweep = loop.memory().sweeps();
-            admitted = !HostSilence.isPausedClientGone(connection)
-                    && loop.memory().admitLongPause(ClientAddresses.clientKey(client), loop.now());
+            boolean gone = HostSilence.isPausedClientGone(connection);
+            if (gone) {
+                // If only an HTTP/2 stream ended, the kernel would retransmit the last frames for minutes.
+                loop.executor().execute(() -> LingeringClose.reset(connection));
+            }
+            admitted = !gone && loop.memory().admitLongPause(ClientAddresses.clientKey(client), loop.now());
         }
         return admitted;
     }
