@@ -48,8 +48,9 @@ public final class AcmeModule implements FeatureModule {
 
     private static TxtStore challenges(BalancerCore balancer) {
         return balancer.find(OwnNameServers.class)
-                .orElseThrow(
-                        () -> new IllegalStateException("this build has no name server; choose a provider in acme.dns"))
+                .orElseThrow(() -> new IllegalStateException(
+                        "this build has no name server, so the 'built-in' DNS provider is not available; choose"
+                                + " another provider in acme.dns"))
                 .challenges();
     }
 

@@ -41,7 +41,8 @@ class OrchestratorPartitionIT {
     void onlyThePrimaryOrdersAndItDoesNotOrderAgainAfterTheLossOfItsDisk() throws Exception {
         start();
         Waiting.until("all three work", () -> status("lb1").path("workers").size() == 3);
-        Waiting.until("it says why it waits", () -> obstacle("lb1").contains("no ledger (the list of machines"));
+        Waiting.until(
+                "it says why it waits", () -> obstacle("lb1").contains("no ledger (the list of ordered machines"));
         forget();
 
         long start = System.nanoTime();
@@ -60,7 +61,7 @@ class OrchestratorPartitionIT {
 
         running.get("lb1").kill();
         start("lb1");
-        Waiting.until("it waits again", () -> obstacle("lb1").contains("no ledger (the list of machines"));
+        Waiting.until("it waits again", () -> obstacle("lb1").contains("no ledger (the list of ordered machines"));
         forget();
         Waiting.until("it has the order back", () -> machines("lb1").size() == 1);
         assertThat(Files.readAllLines(calls))

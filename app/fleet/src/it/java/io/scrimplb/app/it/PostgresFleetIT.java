@@ -164,7 +164,7 @@ class PostgresFleetIT {
         ways("pull", "pull", "cluster");
         psql("by psql while one has no database");
         assertThat(all.get(2).send("PUT", BLOG, "{}").statusCode()).isEqualTo(503);
-        all.get(0).process().awaitLog("Look for a firewall");
+        all.get(0).process().awaitLog("Check whether a firewall");
         relays.forEach(relay -> relay.lose(Loses.NOTHING));
         Figures.tell("back to push after", ways("push", "push", "push"));
     }

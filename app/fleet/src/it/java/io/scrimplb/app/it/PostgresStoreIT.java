@@ -362,7 +362,7 @@ class PostgresStoreIT {
                         .toList());
         ConfigStore damaged = start("first");
         assertThat(damaged.current().documents()).isEmpty();
-        awaitProblem(damaged, "has no copy");
+        awaitProblem(damaged, "has no local copy");
     }
 
     private static boolean hasEmptyDocument(Path file) throws IOException {

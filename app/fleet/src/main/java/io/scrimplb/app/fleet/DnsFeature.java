@@ -151,8 +151,8 @@ public final class DnsFeature implements Feature, OwnNameServers {
         cachedUntilNanos = System.nanoTime() + wait.toNanos();
         if (!wait.isZero()) {
             log.info(
-                    "removed this load balancer from DNS responses; serving for another {} s until resolver caches"
-                            + " expire",
+                    "removed this load balancer from DNS responses; serving for another {} s, because clients"
+                            + " can still have its address cached",
                     wait.toSeconds());
         }
     }

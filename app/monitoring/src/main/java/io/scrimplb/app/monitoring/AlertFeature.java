@@ -44,7 +44,9 @@ public final class AlertFeature implements Feature {
         this.startAlerts = () -> {
             if (file == null) {
                 file = files.file(
-                        "alerts.jsonl", "problems that are resolved after a restart will not be reported as resolved");
+                        "alerts.jsonl",
+                        "a restart would forget the open alerts, and you would not be notified when they are"
+                                + " resolved");
             }
             Alerts created = new Alerts(status, config, shared, peers, file, workers.apply("alerts"), clock);
             created.start();

@@ -169,7 +169,7 @@ public final class Bans implements Feature {
                             .isEmpty())
                     .count();
             if (added > 0 && count(false) + added > MAX_BANS) {
-                throw new RefusedException("the limit of " + MAX_BANS
+                throw new RefusedException("nothing was banned, because the limit of " + MAX_BANS
                         + " bans would be exceeded; lift some bans, or ban networks instead of single addresses");
             }
             List<String> warnings = warnings(networks.stream()
@@ -220,8 +220,8 @@ public final class Bans implements Feature {
         }
         return first.isLoopbackAddress() || first.isSiteLocalAddress() || first.getAddress()[0] == (byte) 0xfd
                 ? Optional.of(network
-                        + " is private; if a proxy or NAT in front of the load balancer uses such an address, this"
-                        + " ban locks out every client behind that proxy or NAT")
+                        + " is private; if it belongs to a proxy or NAT gateway, this ban locks out every client"
+                        + " that connects through it")
                 : Optional.empty();
     }
 

@@ -270,8 +270,8 @@ public final class SessionResources {
                         .thenApply(ticket -> Reply.text(303, "logged in").with("Location", LANDING + ticket.text())))
                 .orElseGet(() -> now(Reply.text(
                         403,
-                        "you are logged in, but neither your e-mail address nor any of"
-                                + " your groups is listed as an operator or viewer of the console")));
+                        "you are logged in, but your account has no access to the console; ask an operator to add"
+                                + " your e-mail address or group to console.operators or console.viewers")));
     }
 
     /**
@@ -283,7 +283,7 @@ public final class SessionResources {
         if (!request.caller().ownsProcess() || !request.caller().credential().equals(CredentialRef.NONE)) {
             return now(Reply.text(
                     403,
-                    "creating a login link requires the admin-token; alternatively, run 'sudo"
+                    "creating a login link requires the admin-token; if you do not have that token, run 'sudo"
                             + " scrimp console' on a load balancer"));
         }
         String role = json.readTree(request.body().length == 0 ? "{}" : request.text())

@@ -172,7 +172,8 @@ final class OidcLogin implements Login {
                     }
                     return user.map(found -> logIn(found, attempt, later, keys))
                             .orElseGet(() -> LoginPages.failed(
-                                    "The identity provider did not confirm the login. You may already be logged in.",
+                                    "The identity provider did not confirm the login. This can happen if you have already"
+                                            + " logged in and then returned to this page.",
                                     attempt.page()));
                 });
     }

@@ -137,7 +137,8 @@ final class PasswordFilter implements RequestFilter {
         if (credentials(request) == null) {
             return UNAUTHORIZED;
         }
-        ParsedRequest.of(request).explain(() -> "continues only if the password is correct, which is not checked here");
+        ParsedRequest.of(request)
+                .explain(() -> "continues only if the password is correct (this preview assumes that it is)");
         return null;
     }
 

@@ -15,12 +15,12 @@ public enum AccessProblem implements ProblemCode {
     LOGIN_WITHOUT_KEY(error(
             "login",
             "The login {name} does not work",
-            "The login has no secret with which to protect its session cookies, so clients get 503.",
+            "Session cookies must be encrypted with a secret, but none is available, so clients get" + " 503.",
             "Give the cluster a secret, or set a client-secret of at least {length} characters.")),
     LOGIN_APPLICATION_MISSING(error(
             "login",
             "The login {name} does not work",
-            "There is no application {service}, so clients get 503.",
+            "There is no application {service} to authenticate users, so clients get 503.",
             "Start that application, or correct the login's 'application' setting.")),
     LOGIN_HOST_UNKNOWN(error(
             "login",
@@ -30,14 +30,16 @@ public enum AccessProblem implements ProblemCode {
     LOGIN_LOOP(error(
             "login",
             "The login {name} does not work",
-            "The login's 'url' points back to a load balancer, so clients get 503.",
+            "The login's 'url' points back to a load balancer instead of directly to the auth"
+                    + " service, so clients get 503.",
             "Set the login's 'application' to the name of the application that serves that URL.")),
     LOGIN_HANDSHAKE_FAILED(error(
             "login",
             "The login {name} does not work",
             "{service} cannot be reached over HTTPS, so clients get 503.",
-            "The log gives the reason. If the service uses a private CA, define the service as a static backend with"
-                    + " 'backend-tls'. Then set the login's 'application' to the name of that backend.")),
+            "The log gives the reason. If the service uses a private CA, define the service as a"
+                    + " static backend whose 'backend-tls' trusts that CA. Then set the login's 'application'"
+                    + " to that backend's name.")),
     LOGIN_SERVICE_UNREACHABLE(error(
             "login",
             "The login {name} does not work",

@@ -50,7 +50,7 @@ public record BanCommands(CommandContext context) {
                 "          scrimp ban --file blocklist.txt --for 1d",
                 "",
                 "The ban applies on all load balancers and closes open connections. It never",
-                "shortens an existing ban. Cluster members and commands are not affected.");
+                "shortens an existing ban. Scrimp's own connections are not affected.");
         OptionSpec length = CommandSpecs.text(
                 spec,
                 "--for",

@@ -25,14 +25,16 @@ public final class AutoBanSchema implements ConfigSection {
                     Key.of(
                                     "period",
                                     TIME,
-                                    "How quickly failed logins are forgotten. A client's count falls from the"
-                                            + " 'failures' limit to zero over this period.")
+                                    "How quickly failed logins are forgotten. For example, if 'failures' is 5 and the period"
+                                            + " is 10m, one failure is forgotten every 2 minutes.")
                             .defaultsTo("10m"),
                     Key.of("duration", TIME, "How long the ban lasts.").defaultsTo("15m"),
                     Key.of(
                                     "except",
                                     new ListType<>("networks and presets", ProxyNetworks.TYPE),
-                                    "Clients whose failures do not count. Keep the preset 'private' in the list if a proxy or NAT may hide the addresses of clients.")
+                                    "Addresses that are never banned automatically. Keep 'private' in the list if clients"
+                                            + " connect through a local proxy or NAT gateway, because banning its address would lock"
+                                            + " them all out.")
                             .defaultsTo("private")),
             "Bans a client from all applications after failed logins. Off by default.");
 

@@ -38,8 +38,9 @@ public final class ConsoleSchema implements ConfigSection {
     private static final Key<String> LOGIN = Key.of(
             "login",
             ScalarTypes.NAME,
-            "Name of the login that authenticates the users listed in 'emails' and 'groups'. That login's 'domains'"
-                    + " must include the console's domain.");
+            "Name of the entry in 'logins' through which users log in to the console. Required if"
+                    + " operators or viewers are listed by e-mail address or group. The entry's 'domains' must"
+                    + " include console.domain.");
 
     private static final Key<Map<String, String>> USERS = Key.of(
                     "users",
@@ -56,7 +57,7 @@ public final class ConsoleSchema implements ConfigSection {
     private static final Key<List<String>> GROUPS = Key.of(
             "groups",
             new ListType<>("groups", ScalarTypes.TEXT),
-            "Groups whose members have this role. A user must match either 'emails' or 'groups'.");
+            "Groups whose members have this role. The members need not also be listed in 'emails'.");
 
     private static final ObjectType PEOPLE = ObjectType.optional(USERS, EMAILS, GROUPS);
 
@@ -70,8 +71,8 @@ public final class ConsoleSchema implements ConfigSection {
     private static final Key<Values> CONSOLE = Key.of(
             "console",
             ObjectType.optional(DOMAIN, LOGIN, OPERATORS, VIEWERS),
-            "The console's domain and the users who may log in. The console is also served at the admin"
-                    + " address. Should be the same on all load balancers.");
+            "Serves the web console at a domain, in addition to the admin address, and defines who"
+                    + " can log in. Use the same settings on all load balancers.");
 
     @Override
     public Key<Values> key() {
@@ -125,13 +126,13 @@ public final class ConsoleSchema implements ConfigSection {
             return Optional.of("is not defined in 'logins'; add it there, or correct the name");
         }
         if (!console.is(DOMAIN, login.get()::covers)) {
-            return Optional.of(
-                    "requires a console domain that the login covers; set console.domain, and add that domain to the login's 'domains'");
+            return Optional.of("this login can be used only if its 'domains' include the console's domain; set"
+                    + " console.domain, and add that domain to the list");
         }
         if (login.get().kind() instanceof LoginConfig.Forward forward
                 && forward.signIn().orElse("").startsWith("/")) {
-            return Optional.of("has a relative sign-in path, which cannot be served on the console's domain; set the"
-                    + " login's 'sign-in' to a full URL on another domain");
+            return Optional.of("this login has a relative sign-in path, but the console's domain serves only the"
+                    + " console; set the login's 'sign-in' to a full URL on another domain");
         }
         return hasRules
                 ? Optional.empty()

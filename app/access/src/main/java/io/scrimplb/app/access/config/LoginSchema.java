@@ -74,8 +74,9 @@ public final class LoginSchema implements ConfigSection {
     private static final Key<URI> URL = Key.of(
             "url",
             ScalarTypes.URL,
-            "URL of the forward auth service, which is consulted for each request. A 2xx response allows"
-                    + " the request; any other response is returned to the client.");
+            "URL of a forward auth service, such as Authelia, that decides whether each request is"
+                    + " allowed. A 2xx response allows the request; any other response is returned to the"
+                    + " client.");
 
     private static final Key<String> APPLICATION = Key.of(
                     "application",
@@ -134,15 +135,15 @@ public final class LoginSchema implements ConfigSection {
     private static final Key<List<String>> HEADERS = Key.of(
                     "headers",
                     new ListType<>("header names", FilterSchema.HEADER_NAME),
-                    "Headers that pass the user's identity to the application. They are removed from all"
-                            + " client requests.")
+                    "Headers that pass the user's identity to the application. If a client sends these"
+                            + " headers itself, they are removed, so that an identity cannot be forged.")
             .defaultsTo("Remote-User,Remote-Groups,Remote-Email,Remote-Name");
 
     private static final Key<List<String>> COOKIES = Key.of(
                     "cookies",
                     new ListType<>("cookie names", COOKIE),
-                    "Name prefixes of the auth service's session cookies. Matching cookies are never sent"
-                            + " to a tenant.")
+                    "Name prefixes of the auth service's session cookies. These cookies are removed from"
+                            + " requests to a tenant's applications, so that the tenant cannot steal a session.")
             .defaultsTo("authelia_session,authentik_,_oauth2_proxy");
 
     private static final Key<List<String>> DOMAINS = Key.of(
@@ -158,7 +159,8 @@ public final class LoginSchema implements ConfigSection {
                     "logins",
                     ObjectType.optional(NAME, URL, APPLICATION, SIGN_IN, OIDC, HEADERS, COOKIES, DOMAINS)
                             .checkedBy(LoginSchema::fault)),
-            "Services that log users in, for the auth filter. Should be the same on all load balancers.");
+            "Single sign-on services that the 'auth' filter can use to log users in. Use the same"
+                    + " settings on all load balancers.");
 
     @Override
     public Key<List<Values>> key() {

@@ -38,12 +38,13 @@ public final class AcmeSchema implements ConfigSection {
                     + " shop.internal are ordered only if this is set.");
     private static final Key<Provider> DNS_PROVIDER = DnsProviderSchema.providerKey(
             Provider.COMMAND,
-            "DNS provider that hosts the zone. 'built-in' uses the load balancers on which dns.address is set.");
+            "DNS provider that hosts the zone. Choose 'built-in' if the load balancers are themselves"
+                    + " the zone's name servers (see dns.address).");
     private static final Key<String> DNS_ZONE = Key.of(
             "zone",
             NetworkTypes.EXACT_DOMAIN,
-            "Zone to update at the provider. Applies only to names inside that zone. Default: the zone of each name is"
-                    + " looked up in DNS.");
+            "DNS zone in which challenge records are created, such as example.com. If this key is not"
+                    + " set, or a record is outside this zone, the zone is looked up in DNS.");
     private static final Key<List<HostPort>> RESOLVERS = Key.of(
             "resolvers",
             new ListType<>("host:port", NetworkTypes.HOST_PORT),
@@ -131,7 +132,8 @@ public final class AcmeSchema implements ConfigSection {
                     acme,
                     CHALLENGE,
                     "is http-01, but no plain HTTP port is available for the challenge; remove"
-                            + " https-redirect-port, or set 'challenge' to 'auto' or 'tls-alpn-01'");
+                            + " https-redirect-port to open the default HTTP port, or set 'challenge' to 'auto' or"
+                            + " 'tls-alpn-01'");
         }
     }
 

@@ -203,7 +203,8 @@ final class AcmeOrder {
                 throw e;
             }
             LOG.debug(
-                    "the CA refused an order for {} that was marked as replacing an earlier certificate: {}",
+                    "the CA refused to treat the order for {} as a renewal ({}); ordering a new certificate"
+                            + " instead",
                     host,
                     e.getMessage());
             order = login.newOrder().domain(host).create();

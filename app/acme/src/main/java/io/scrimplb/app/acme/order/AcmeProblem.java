@@ -51,7 +51,8 @@ public enum AcmeProblem implements ProblemCode {
     ACME_NOT_CONFIGURED_EVERYWHERE(warning(
             "acme",
             "{machine} cannot share automatic certificates",
-            "{count} load balancers, including {example}, do not take part in automatic certificates.",
+            "{count} load balancers, including {example}, do not receive the automatic certificates,"
+                    + " because their acme settings are missing or different.",
             "Give all load balancers the same acme settings."));
 
     private final Definition definition;

@@ -206,7 +206,9 @@ final class CertificateOrders {
         if (!state.add(certificate)) {
             failed(
                     certificate.host(),
-                    OrderFailure.authority("the new certificate from the CA is no newer than the current one"));
+                    OrderFailure.authority(
+                            "the CA returned a certificate that is no newer than the current one, so the current one"
+                                    + " stays in use"));
             return;
         }
         state.ledger()

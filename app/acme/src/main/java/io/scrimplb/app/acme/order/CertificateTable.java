@@ -159,7 +159,7 @@ final class CertificateTable implements TableStorage<CertificateTable.Entry> {
             String subject = entry.kind() == Kind.ACCOUNT ? "the account" : "the certificate of " + entry.host();
             LOG.warn("{} from load balancer {} is not used: {}", subject, sender.name(), e.getMessage());
         } catch (IOException | JsonBindingException e) {
-            LOG.warn("load balancer {} sent an invalid record of certificate orders", sender.name());
+            LOG.warn("load balancer {} sent an invalid record of certificate orders, which is ignored", sender.name());
         }
         return false;
     }

@@ -114,8 +114,8 @@ final class DomainValidation {
         }
         if (result.outcome() == PreflightCheck.Outcome.NOBODY) {
             LOG.warn(
-                    "http://{} cannot be reached from here ({}); ordering the certificate anyway, since"
-                            + " this may be due to address translation (NAT)",
+                    "http://{} cannot be reached from here ({}); ordering the certificate anyway, because a"
+                            + " machine behind NAT often cannot reach its own public address",
                     host,
                     result.detail());
         }

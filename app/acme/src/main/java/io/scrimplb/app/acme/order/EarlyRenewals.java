@@ -57,7 +57,7 @@ final class EarlyRenewals {
                 Outcome.ACCEPTED,
                 next.isAfter(now)
                         ? "the certificate for " + host + " will be ordered at " + shown(next)
-                                + "; because of earlier attempts, the CA cannot be contacted sooner"
+                                + "; repeated orders are delayed to stay within the CA's rate limits"
                         : "the certificate for " + host + " is being ordered, which takes up to a minute");
     }
 

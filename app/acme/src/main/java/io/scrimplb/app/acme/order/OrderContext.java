@@ -126,7 +126,7 @@ final class OrderContext {
                 everywhere.get(CertificateSharing.SHOW_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
             } catch (TimeoutException | ExecutionException e) {
                 String who = workers.call(() -> state.challenges().missing(challenge, revision));
-                throw OrderFailure.local(who + " did not answer the challenge within "
+                throw OrderFailure.local(who + " did not become ready to answer the CA's challenge within "
                         + CertificateSharing.SHOW_TIMEOUT.toSeconds() + " s");
             }
         } finally {

@@ -143,14 +143,15 @@ final class PreflightCheck {
         return switch (result.outcome()) {
             case OURS, UNKNOWN -> Optional.empty();
             case OTHER ->
-                Optional.of("another server answers at http://" + host + ": " + result.detail()
-                        + "; set acme.check to false if the CA can still reach this cluster");
+                Optional.of("another server answers at http://" + host + " (" + result.detail()
+                        + "); point the domain to this load balancer, or set acme.check to false to order without"
+                        + " this check");
             // A machine behind NAT often cannot reach its own public address, even though the CA can. So treat silence
             // as a failure only if the host resolves directly to the load balancers.
             case NOBODY ->
                 own.containsAll(resolved)
                         ? Optional.of("http://" + host + " cannot be reached: " + result.detail()
-                                + "; open the port, or set acme.check to false")
+                                + "; open the port, or set acme.check to false to order without this check")
                         : Optional.empty();
         };
     }

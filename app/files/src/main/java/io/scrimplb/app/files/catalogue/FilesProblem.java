@@ -29,9 +29,9 @@ public enum FilesProblem implements ProblemCode {
             "A symbolic link of {name} is not followed",
             "The symbolic link {link} is not followed, because its target {target} is outside the"
                     + " served directory.",
-            "To follow the link, add the target's directory to files.follow-links. If you use"
-                    + " 'follow-links: true' or define the application in apps.d, the target must also be"
-                    + " within backend-config.allowed-dirs.")),
+            "To follow the link, add the target's directory to files.follow-links. Add it to"
+                    + " backend-config.allowed-dirs as well if the application is defined in apps.d or uses"
+                    + " 'follow-links: true'.")),
     HTACCESS_UNREADABLE(warning(
             Subject.APPLICATION,
             "An .htaccess file of {name} cannot be read",
@@ -40,8 +40,8 @@ public enum FilesProblem implements ProblemCode {
     HTACCESS_RULES_IGNORED(warning(
             Subject.APPLICATION,
             "Access rules of {name} are ignored",
-            "{directory}/.htaccess has access rules that are ignored ({lines}), so files that should"
-                    + " be protected may be public.",
+            "{directory}/.htaccess has access rules that Scrimp does not support ({lines}). They are"
+                    + " ignored, so they do not protect any files.",
             "Recreate these rules with files.internal, files.no-scripts-in, or filters such as 'auth'"
                     + " and 'allow'.")),
     HTACCESS_SEARCH_INCOMPLETE(unknown(

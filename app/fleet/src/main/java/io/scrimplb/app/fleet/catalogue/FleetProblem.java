@@ -9,7 +9,8 @@ public enum FleetProblem implements ProblemCode {
     DNS_UPDATE_FAILED(warning(
             "dns",
             "{machine} cannot update DNS",
-            "The records of {domain} cannot be updated, so clients may get old addresses: {error}.",
+            "The records of {domain} cannot be updated ({error}). Until an update succeeds, clients"
+                    + " get the old addresses.",
             "Check the credentials and the zone of the DNS provider.")),
     DNS_NO_READY_BALANCER(warning(
             "dns",
@@ -19,8 +20,10 @@ public enum FleetProblem implements ProblemCode {
     DNS_PRIVATE_ADDRESS(warning(
             "dns",
             "DNS answers from {machine} contain a private address",
-            "DNS responses include the private address {address} along with public ones.",
-            "Set dns.public-addresses or dns.hand-out on that load balancer.")),
+            "DNS responses include the private address {address} along with public ones. Clients on"
+                    + " the Internet cannot connect to that address.",
+            "On the load balancer that has this address, set dns.public-addresses, or set"
+                    + " dns.hand-out to false to leave it out of DNS.")),
     DNS_PORT_NOT_BOUND(warning(
             "dns",
             "{machine} cannot answer DNS queries",
@@ -35,14 +38,14 @@ public enum FleetProblem implements ProblemCode {
     VIRTUAL_IP_IN_USE(warning(
             "virtual IP",
             "{machine} cannot take the virtual IP",
-            "The virtual IP {address} is already in use on {device} by a host outside the cluster, or by an"
-                    + " unreachable member.",
+            "The virtual IP {address} is already in use on {device}. It is held either by an"
+                    + " unrelated host or by a load balancer that this one has lost contact with.",
             "Check the connection to the other load balancers, and make sure that no other host uses the"
                     + " address.")),
     VIRTUAL_IP_NOT_TAKEN(warning(
             "virtual IP",
             "{machine} cannot take the virtual IP",
-            "The virtual IP {address} cannot be assigned here, so another load balancer has to take it: {error}.",
+            "The virtual IP {address} cannot be assigned here ({error}), so another load balancer has" + " to take it.",
             "")),
     PARENT_NOT_FOUND(warning(
             "parents",
@@ -53,37 +56,41 @@ public enum FleetProblem implements ProblemCode {
     PARENT_PORTS_EXHAUSTED(warning(
             "parents",
             "{machine} cannot announce everything to its parents",
-            "One or more versions of {application} are not announced to the parent load balancers."
-                    + " Either parents.ports has no free port, or the limit of {limit} ports is reached.",
+            "The parent load balancers cannot reach some versions of {application}. Each version"
+                    + " needs its own port, but either parents.ports has no free port or the limit of {limit}"
+                    + " ports is reached.",
             "Add more ports to parents.ports, or move applications to another child load balancer.")),
     BRANCH_TOO_MANY_VERSIONS(warning(
             "parents",
             "{machine} cannot announce everything to its parents",
-            "{application} has more than {limit} versions, and the extra versions are not announced.",
+            "{application} has more than {limit} versions. The extra versions get no requests from"
+                    + " the parent load balancers.",
             "Stop the versions that are no longer needed.")),
     BRANCH_PORTS_DIFFER(warning(
             "parents",
             "{machine} cannot announce everything to its parents",
-            "{application} has several listen ports, and only the routes on port {port} are announced.",
+            "{application} has several listen ports, but the parent load balancers can use only one."
+                    + " They serve only the routes on port {port}.",
             "Give all backends of the application the same listen-port.")),
     BRANCH_PATHS_DIFFER(warning(
             "parents",
             "{machine} cannot announce everything to its parents",
-            "Some domains of {application} are not announced, because they use different paths from the application's other"
-                    + " domains. An announcement has only one list of paths for all domains.",
+            "The domains of {application} use different paths, but the parent load balancers accept"
+                    + " only one list of paths per application. As a result, they do not serve some of the"
+                    + " domains.",
             "Give all backends of the application the same domains and paths.")),
     BRANCH_CLIENT_CA(warning(
             "parents",
             "{machine} cannot ask for client certificates",
-            "{application} sets client-ca, but only the load balancers at the top of a tree can ask for a"
-                    + " certificate. Clients that connect through the parents get 503.",
-            "Set that filter on the load balancers at the top of the tree instead.")),
+            "{application} requires client certificates (client-ca). This load balancer cannot ask"
+                    + " for one when a client connects through a parent load balancer, so such clients get 503.",
+            "Set client-ca on the load balancers that clients connect to directly.")),
     DATABASE_NOTIFICATIONS_LOST(warning(
             "shared configuration",
             "{machine} is polling the database",
             "Notifications from the database do not arrive, so this load balancer polls for changes"
                     + " every {seconds} s.",
-            "Look for a firewall or a connection pool between the load balancer and the database.")),
+            "Check whether a firewall or a connection pool in front of the database drops the" + " notifications.")),
     DATABASE_UNREACHABLE(warning(
             "shared configuration",
             "{machine} cannot use the database",
@@ -99,14 +106,15 @@ public enum FleetProblem implements ProblemCode {
     DATABASE_DOWN_WITHOUT_COPY(warning(
             "shared configuration",
             "{machine} cannot use the database",
-            "The database cannot be used ({error}). This load balancer has no copy, and runs without the"
-                    + " shared configuration.",
+            "The database cannot be used ({error}). This load balancer runs without the shared"
+                    + " configuration, because it has no local copy to fall back on.",
             "Check that the database is running and reachable.")),
     DATABASE_COPY_NOT_SAVED(warning(
             "shared configuration",
             "{machine} cannot save the shared configuration",
             "The local copy of the shared configuration cannot be written to {file} ({error}). If"
-                    + " this load balancer restarts while the database is down, recent changes will be missing.",
+                    + " this load balancer restarts while the database is down, it will start without the"
+                    + " recent changes.",
             "Check the free space and the permissions of the state directory.")),
     DATABASE_DOCUMENT_INVALID(warning(
             "shared configuration",
@@ -131,8 +139,10 @@ public enum FleetProblem implements ProblemCode {
     ORCHESTRATOR_IN_MINORITY(warning(
             "orchestrator",
             "The orchestrator on {machine} has no majority",
-            "The orchestrator sees only {present} of {known} load balancers.",
-            "If the other load balancers are gone for good, send POST /api/v1/orchestrator/forget.")),
+            "The orchestrator sees only {present} of {known} load balancers. It needs a majority, so"
+                    + " that two separated parts of the cluster cannot both scale.",
+            "If the other load balancers are gone for good, send POST /api/v1/orchestrator/forget to"
+                    + " stop counting them.")),
     ORCHESTRATOR_PRIMARY_AWAY(warning(
             "orchestrator",
             "The primary orchestrator is away",
@@ -141,13 +151,14 @@ public enum FleetProblem implements ProblemCode {
     ORCHESTRATOR_PRIMARY_AMBIGUOUS(warning(
             "orchestrator.primary",
             "There are several primary orchestrators",
-            "{members} each claim to be the primary. Only the current master adds and removes machines.",
+            "{members} each claim to be the primary. Only one of them is allowed to add and remove" + " machines.",
             "Give each host a unique name, and configure the same primary on all orchestrators.")),
     LEDGER_MISSING(warning(
             "orchestrator",
             "The orchestrator on {machine} has no ledger",
-            "The orchestrator has no ledger (the list of machines that it has ordered) yet. It waits"
-                    + " {seconds} s in case machines that were ordered earlier are still starting.",
+            "The orchestrator has no ledger (the list of ordered machines), so it cannot tell whether"
+                    + " any machines are still starting. To avoid ordering them twice, it waits {seconds} s"
+                    + " before scaling.",
             "If no machines are starting, send POST /api/v1/orchestrator/forget.")),
     LEDGER_NOT_SAVED(warning(
             "orchestrator",
@@ -157,8 +168,8 @@ public enum FleetProblem implements ProblemCode {
     LEDGER_LEASE_TAKEN(warning(
             "orchestrator",
             "The orchestrator on {machine} is waiting for the lease",
-            "Another orchestrator holds the database lease, which allows only one orchestrator at a"
-                    + " time to add and remove machines.",
+            "Another orchestrator holds the database lease, which is the exclusive right to add and"
+                    + " remove machines. This one can take over when the lease ends.",
             "")),
     LEDGER_DATABASE_FAILED(warning(
             "orchestrator",
@@ -185,7 +196,7 @@ public enum FleetProblem implements ProblemCode {
     SCALING_GROUP_ABANDONED(warning(
             "orchestrator",
             "{group} still has a machine",
-            "The group is no longer scaled, but {host} may still cost money.",
+            "The group is no longer scaled, so {host} will not be removed automatically and may still" + " cost money.",
             "Remove the machine at its provider, or configure the group again.")),
     SERVED_CERTIFICATES_INVALID(warning(
             "certificates of",

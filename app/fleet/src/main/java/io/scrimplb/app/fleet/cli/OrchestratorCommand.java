@@ -44,8 +44,8 @@ public final class OrchestratorCommand {
             if (config.config().loadBalancer().section(ParentsConfig.class).isPresent()) {
                 throw new CommandFailure(
                         ExitCode.CONFIGURATION,
-                        "load-balancer-config.parents: a standalone orchestrator does not serve requests;"
-                                + " remove the key, or run 'scrimp lb'");
+                        "load-balancer-config.parents: a standalone orchestrator does not serve requests, so it"
+                                + " cannot have parents; remove the key, or run 'scrimp lb'");
             }
             context.logWarnings(config);
             return context.roles().runLoadBalancer(config, false);

@@ -62,8 +62,8 @@ public final class StoreCommand {
         StoreCommand move = new StoreCommand(
                 context,
                 "move",
-                "Copies the shared configuration with its history from this load balancer's embedded store"
-                        + " to PostgreSQL, or back. It is safe to run more than once.",
+                "Copies the shared configuration and its history from this load balancer's state"
+                        + " directory to PostgreSQL, or back. It is safe to run more than once.",
                 "scrimp store move --to postgresql --owner scrimp_owner");
         move.target = OptionSpec.builder("--to")
                 .paramLabel("TYPE")
@@ -76,14 +76,15 @@ public final class StoreCommand {
         StoreCommand prune = new StoreCommand(
                 context,
                 "prune",
-                "Deletes old revisions from the change log in PostgreSQL. Current revisions are kept.",
+                "Deletes old revisions of the shared configuration from PostgreSQL. The current"
+                        + " configuration is kept.",
                 "scrimp store prune --keep-days 90 --owner scrimp_owner");
         prune.keepDays = OptionSpec.builder("--keep-days")
                 .paramLabel("N")
                 .required(true)
                 .type(Integer.class)
                 .converters(CommandSpecs.checked(StoreCommand::days))
-                .description("Keeps the revisions that were current within the last N days")
+                .description("Keeps the history of the last N days")
                 .build();
         prune.spec.addOption(prune.keepDays);
         return CommandSpecs.group(
@@ -177,8 +178,8 @@ public final class StoreCommand {
         try (EmbeddedFiles files = new EmbeddedFiles(state)) {
             if (files.current().documents().isEmpty()) {
                 throw new CommandFailure(state.path()
-                        + " contains no documents; run this command as the load balancer's user and with the same"
-                        + " state-dir. To start with an empty store instead, run 'scrimp store migrate'");
+                        + " contains no documents to move; run this command as the load balancer's user and with"
+                        + " the same state-dir. To start with an empty store instead, run 'scrimp store migrate'");
             }
             migrate(connection, login);
             report(StoreMaintenance.toDatabase(files, connection, ActiveConfig.rules()), "the database", "postgresql");
@@ -191,7 +192,7 @@ public final class StoreCommand {
             String user = Files.getOwner(state.path()).getName();
             if ("root".equals(System.getProperty("user.name")) && !user.equals("root")) {
                 throw new CommandFailure(
-                        "the load balancer would be unable to read files owned by root; run this as " + user);
+                        "running as root would create files that the load balancer cannot read; run this as " + user);
             }
         }
         try (EmbeddedFiles files = new EmbeddedFiles(state)) {

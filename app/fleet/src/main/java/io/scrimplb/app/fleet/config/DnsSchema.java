@@ -63,7 +63,7 @@ public final class DnsSchema implements ConfigSection {
     static final Key<List<String>> NAMES = Key.of(
             "names",
             new ListType<>("domains", NetworkTypes.DOMAIN),
-            "Additional names in the zone that get the same answers, such as *.lb.example.com.");
+            "Additional names in the zone that also resolve to the load balancers, such as" + " *.lb.example.com.");
     static final Key<String> SERVER_NAME = Key.of("name", NetworkTypes.EXACT_DOMAIN, "Host name of the name server.")
             .mandatory();
     static final Key<List<InetAddress>> SERVER_ADDRESSES = Key.of(
@@ -73,8 +73,8 @@ public final class DnsSchema implements ConfigSection {
     static final Key<List<Values>> NAME_SERVERS = Key.of(
             "name-servers",
             new ListType<>("name servers", ObjectType.withShorthand(SERVER_NAME, SERVER_ADDRESSES)),
-            "NS records, which should match those in the parent zone. Default: ns.ZONE, with the address"
-                    + " on which this load balancer answers queries.");
+            "Name servers of the zone (its NS records). They should match the NS records in the"
+                    + " parent zone. Default: ns.ZONE, which points to this load balancer.");
     static final Key<DnsConfig.Policy> POLICY = Key.of(
                     "policy",
                     ScalarTypes.choice("policy", DnsConfig.Policy.class),
@@ -88,8 +88,8 @@ public final class DnsSchema implements ConfigSection {
     static final Key<Duration> MAX_STOP_WAIT = Key.of(
                     "max-stop-wait",
                     ScalarTypes.duration(Duration.ZERO, Duration.ofMinutes(10)),
-                    "Maximum time that a stopping load balancer keeps serving after its removal from DNS. This gives"
-                            + " cached DNS answers time to expire. Set this key on the load balancers that have"
+                    "When a load balancer shuts down, it is removed from DNS but keeps serving until cached"
+                            + " answers expire. This key limits that wait. Set it on the load balancers that have"
                             + " dns.address or dns.update.")
             .defaultsTo("12s");
     static final Key<Boolean> HAND_OUT = Key.of(
@@ -173,7 +173,9 @@ public final class DnsSchema implements ConfigSection {
             Stream.of(NAMES, DnsRecordSchema.RECORDS, NAME_SERVERS)
                     .filter(key -> dns.is(key, list -> !list.isEmpty()))
                     .forEach(key -> problems.add(
-                            dns, key, "has no effect unless 'address' is set; add these records at your DNS provider"));
+                            dns,
+                            key,
+                            "has no effect unless 'address' is set; add these records at your DNS provider instead"));
         }
         dns.find(ZONE).ifPresent(zone -> {
             checkNames(dns, zone, problems);
@@ -191,7 +193,8 @@ public final class DnsSchema implements ConfigSection {
                 problems.add(
                         dns,
                         NAMES,
-                        name + " is not in the zone " + zone + "; point it to the zone with a CNAME record");
+                        name + " is not in the zone " + zone
+                                + "; remove it here, and point it to the zone with a CNAME record at your DNS provider");
             }
         }
         for (Values server : dns.find(NAME_SERVERS).orElse(List.of())) {

@@ -63,19 +63,21 @@ public final class OrchestratorSchema implements ConfigSection {
     private static final Key<String> START = Key.of(
                     "start",
                     ScalarTypes.TEXT,
-                    "Shell commands that start Scrimp on a new machine. $JOIN contains the --join flags.")
+                    "Shell commands that start Scrimp on a new machine. Pass $JOIN to Scrimp; it expands to"
+                            + " the flags needed to join this cluster.")
             .mandatory()
             .masked();
     private static final Key<Path> COMMAND = Key.of(
             "command",
             ScalarTypes.FILE,
-            "For 'command': the program to run. Its arguments are the action ('add' or 'remove'), the machine name, and"
-                    + " the master's term number.");
+            "Program that the 'command' provider runs. Its arguments are 'add' or 'remove', the"
+                    + " machine name, and a term number that increases whenever another orchestrator takes"
+                    + " over.");
     private static final Key<URI> URL = Key.of(
             "url",
             ScalarTypes.URL,
-            "For 'webhook': URL that receives the requests to add and remove machines. For a cloud:"
-                    + " overrides the URL of its API.");
+            "URL to which requests to add and remove machines are sent. Required for the 'webhook'"
+                    + " provider. Cloud providers default to their public API.");
     private static final Key<String> TOKEN = Key.of(
                     "token", DnsProviderSchema.BEARER, "For a cloud or a webhook: the bearer token.")
             .masked();
@@ -110,17 +112,20 @@ public final class OrchestratorSchema implements ConfigSection {
             time(
                     "cool-down",
                     "5m",
-                    "How long the rules are suspended after scaling, and after a new master takes over."),
+                    "How long to wait before applying the rules again after a machine is added or removed, or"
+                            + " after another orchestrator takes over."),
             time("join-timeout", "10m", "A new machine that is not ready within this time is removed."),
             time(
                     "drain-time",
                     "1m",
-                    "How long a machine is drained before it is stopped. The machine then has the same amount"
-                            + " of time to shut down. The value should exceed both the DNS TTL and timeouts.drain."),
+                    "Time that a machine gets to finish its requests before it is told to stop. It then gets"
+                            + " the same time again to shut down. The value should exceed both the DNS TTL and"
+                            + " timeouts.drain."),
             time(
                     "lost-after",
                     "10m",
-                    "A machine created by the orchestrator is removed after being absent for this long."));
+                    "A machine created by the orchestrator is removed if it has been disconnected from the"
+                            + " cluster for this long."));
 
     private static final Key<String> NAME =
             Key.of("name", ScalarTypes.NAME, "Name of the application.").mandatory();
@@ -175,7 +180,8 @@ public final class OrchestratorSchema implements ConfigSection {
             problems.add(
                     all,
                     PRIMARY,
-                    "has no effect with the postgresql store, which elects the master with a lease; remove it");
+                    "has no effect with the postgresql store, because the database then decides which"
+                            + " orchestrator is in charge; remove the key");
         } else if (!database && !all.has(PRIMARY) && !all.is(DRY_RUN, dry -> dry)) {
             // Only one orchestrator may add and remove machines. Without a database, an election could produce two
             // winners during a network partition. So the operator must choose the orchestrator.

@@ -50,8 +50,9 @@ public final class ParentsSchema implements ConfigSection {
     static final Key<InetAddress> BIND_ADDRESS = Key.of(
             "bind-address",
             NetworkTypes.ADDRESS,
-            "Local address used for the parents' cluster, like the top-level 'bind-address'. If set,"
-                    + " it also applies to the ports that receive requests from the parents.");
+            "Local address for cluster traffic with the parents, in the same format as the top-level"
+                    + " 'bind-address'. If it is set, requests from the parents are also accepted only at this"
+                    + " address.");
     static final Key<Integer> PORT = Key.of(
                     "port",
                     NetworkTypes.BIND_PORT,
@@ -66,13 +67,15 @@ public final class ParentsSchema implements ConfigSection {
     static final Key<PortRange> PORTS = Key.of(
                     "ports",
                     NetworkTypes.PORT_RANGE,
-                    "Ports at which the parents reach the applications: one for each version of each application.")
+                    "Range of ports on which this load balancer accepts requests from its parents. Each"
+                            + " version of each application uses one port.")
             .defaultsTo("20000-29999");
     static final Key<List<AddressRange>> SOURCE_ADDRESSES = Key.of(
             "source-addresses",
             new ListType<>("networks", NetworkTypes.NETWORK),
-            "Networks from which the parents connect, if they do not use their cluster addresses."
-                    + " Every host in these networks is trusted to report the client's address.");
+            "Networks from which the parents' requests arrive. Needed only if the requests do not"
+                    + " come from the parents' cluster addresses, for example because of NAT. Every host in"
+                    + " these networks is trusted to report the client's address.");
 
     static final Key<TunnelMode> TUNNEL = Key.of(
             "tunnel",
@@ -95,8 +98,8 @@ public final class ParentsSchema implements ConfigSection {
                     PORTS,
                     SOURCE_ADDRESSES,
                     TUNNEL),
-            "Load balancers one level up in a tree. This load balancer announces its applications to them."
-                    + " Changing it requires a restart.");
+            "Places this load balancer behind other load balancers (its parents), which forward the"
+                    + " requests for its applications to it. Changing this section requires a restart.");
 
     @Override
     public Key<Values> key() {

@@ -14,7 +14,8 @@ public final class StoreSchema implements ConfigSection {
     static final Key<StoreConfig.Type> TYPE = Key.of(
                     "type",
                     ScalarTypes.choice("type", StoreConfig.Type.class),
-                    "'embedded' stores the documents in files on the load balancers; 'postgresql' stores them in a database.")
+                    "'embedded' stores the shared configuration in files on the load balancers; 'postgresql'"
+                            + " stores it in a database.")
             .defaultsTo("embedded");
     static final Key<String> URL = Key.of(
             "url",

@@ -35,8 +35,8 @@ public final class VirtualIpSchema implements ConfigSection {
     static final Key<List<VirtualIpConfig.Address>> ADDRESS = Key.of(
                     "address",
                     new ListType<>("addresses", WITH_PREFIX),
-                    "Virtual IP address, such as 198.51.100.10/24, or a list of addresses that move"
-                            + " together. Load balancers that list the same first address share the virtual IP.")
+                    "Virtual IP address, such as 198.51.100.10/24, or a list of addresses that move together."
+                            + " It fails over between all load balancers whose lists begin with the same address.")
             .mandatory();
     static final Key<String> INTERFACE = Key.of(
             "interface", DEVICE, "Network interface to which the address is assigned. Optional if 'hook' is set.");

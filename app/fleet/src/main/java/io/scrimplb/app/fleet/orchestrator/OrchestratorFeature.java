@@ -127,9 +127,10 @@ public final class OrchestratorFeature implements Feature {
         return running != null && running.forgetAbsent()
                 ? Reply.text(
                         202,
-                        "the master no longer waits for absent load balancers or for machines that were ordered"
-                                + " earlier")
-                : Reply.text(409, "this load balancer is not the master; GET " + PATH + " shows which one is");
+                        "the orchestrator no longer waits for absent load balancers or for machines that were"
+                                + " ordered earlier")
+                : Reply.text(
+                        409, "this load balancer is not the master orchestrator; GET " + PATH + " shows which one is");
     }
 
     @Override

@@ -77,8 +77,9 @@ final class ChangeLog {
             read = readAfter(connection, continues ? known : Mirror.EMPTY, end);
             if (!continues && end.serial() > 0) {
                 LOG.warn(
-                        "the database no longer has change {}, probably because of a failover, a restore"
-                                + " or 'scrimp store prune'; all documents were reloaded",
+                        "reloaded the whole shared configuration, because the database no longer has change {},"
+                                + " the last one read from it; this can follow a failover, a restore or 'scrimp store"
+                                + " prune'",
                         known.serial());
             }
         }

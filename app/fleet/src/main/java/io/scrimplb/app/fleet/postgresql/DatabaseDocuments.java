@@ -167,8 +167,8 @@ final class DatabaseDocuments implements PeerExchange.Store {
             // The database contains none of the documents that this load balancer knows. Treat that as an error,
             // because a wrong URL or a lost database is more likely than a deliberate removal of everything.
             throw new SQLException(
-                    "it has none of the documents that this load balancer knows; restore the database, or stop"
-                            + " all load balancers and delete " + copy);
+                    "it has none of the documents that this load balancer knows, so it seems to have lost its"
+                            + " data; restore it, or to accept the loss, stop all load balancers and delete " + copy);
         }
         Optional<String> tooLarge = read.equals(known) ? Optional.empty() : read.tooLarge();
         unfit = tooLarge.map(why -> Map.of(read.position(), why)).orElse(Map.of());

@@ -99,7 +99,8 @@ public final class StoreMaintenance {
         }
         throw new StoreException(
                 StoreException.Kind.CHANGED,
-                key + " was changed both here and in the database; make the two copies identical first");
+                key + " was changed both here and in the database, so moving it would overwrite one of the"
+                        + " changes; make the two copies identical first");
     }
 
     private static void append(Connection owner, Revision revision) throws SQLException {

@@ -85,7 +85,7 @@ final class AddressProbe {
             // The probe could not be run. Assume that the virtual IP is free, because having it on two hosts is better
             // than having it on none.
             log.warn(
-                    "cannot check whether another host is using the address {}: {}",
+                    "cannot check whether another host is using the address {} ({}); assuming that it is free",
                     address.getHostAddress(),
                     e.getMessage());
             return false;

@@ -67,8 +67,8 @@ final class KernelAddresses {
             Matcher lifetime = LIFETIME.matcher(shown);
             if (lifetime.find() && (lifetime.group(1) == null || Long.parseLong(lifetime.group(1)) > MAX_OWN_SECONDS)) {
                 throw new IOException("this host already has " + ip(address)
-                        + ", and would lose that address when the virtual IP moves; choose a free address,"
-                        + " or remove this address from the host's network configuration");
+                        + " as a regular address, so it cannot be used as a virtual IP; choose a free address, or"
+                        + " remove this address from the host's network configuration");
             }
             if (isIpv6(address)) {
                 enableAdvertisements();
@@ -113,8 +113,8 @@ final class KernelAddresses {
             }
         } catch (IOException e) {
             throw new IOException(
-                    "an IPv6 address cannot be announced; check the interface name, and set net/ipv6/conf/" + scope
-                            + "/" + key + "=" + value + " with sysctl",
+                    "a kernel setting that an IPv6 virtual IP needs cannot be changed; check the interface"
+                            + " name, and set net/ipv6/conf/" + scope + "/" + key + "=" + value + " with sysctl",
                     e);
         }
     }

@@ -198,7 +198,11 @@ public final class VirtualIp implements Feature {
                 log.info("keeping the virtual IP {}, which the previous process held", name);
             });
         } catch (IOException e) {
-            log.warn("{} cannot be read, so the virtual IP may move: {}", handoverFile.path(), IoErrorText.text(e));
+            log.warn(
+                    "{} cannot be read ({}); if this load balancer held the virtual IP before the restart,"
+                            + " another one might now take it over",
+                    handoverFile.path(),
+                    IoErrorText.text(e));
         }
     }
 
@@ -355,7 +359,7 @@ public final class VirtualIp implements Feature {
         try {
             handedOver.get(HANDOVER_SECONDS, TimeUnit.SECONDS);
         } catch (ExecutionException | TimeoutException e) {
-            log.warn("no other load balancer has taken the virtual IP {} yet", name);
+            log.warn("no other load balancer has taken the virtual IP {} yet; shutting down anyway", name);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
@@ -414,7 +418,10 @@ public final class VirtualIp implements Feature {
         });
         try {
             if (!done.await(HANDOVER_SECONDS, TimeUnit.SECONDS)) {
-                log.warn("a command for the virtual IP {} is still running", name);
+                log.warn(
+                        "a command that moves the virtual IP {} is still running; shutting down without waiting"
+                                + " for it",
+                        name);
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

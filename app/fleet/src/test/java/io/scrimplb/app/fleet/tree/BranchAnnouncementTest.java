@@ -114,7 +114,7 @@ class BranchAnnouncementTest {
         assertThat(leaf.announcement().problems())
                 .singleElement()
                 .asString()
-                .contains("shop sets client-ca", "at the top");
+                .contains("shop requires client certificates (client-ca)", "that clients connect to directly");
     }
 
     @Test

@@ -360,7 +360,7 @@ final class ConsoleLoginTest {
             operators: {emails: a@a.test}               | login: is required
             login: other, operators: {emails: a@a.test} | is not defined in 'logins'
             login: sso                                  | does not admit any user
-            login: far, operators: {groups: admins}     | a console domain that the login covers
+            login: far, operators: {groups: admins}     | include the console's domain
             login: path, operators: {groups: admins}    | a full URL on another domain
             viewers: {users: {anna: secret}}            | is not a bcrypt hash
             """)

@@ -119,7 +119,7 @@ final class LineWriter {
         if (!failed) {
             failed = true;
             log.warn(
-                    "access log: {} cannot be written: {}; lines are dropped until it is writable again",
+                    "access log: {} cannot be written ({}); lines are dropped until it is writable again",
                     target.name(),
                     IoErrorText.text(cause));
         }

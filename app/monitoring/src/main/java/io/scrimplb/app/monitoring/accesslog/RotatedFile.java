@@ -84,7 +84,10 @@ final class RotatedFile implements LogTarget {
             limit = maxBytes;
         } catch (IOException e) {
             limit += maxBytes;
-            LOG.warn("access log: {} cannot be renamed and will keep growing: {}", file, IoErrorText.text(e));
+            LOG.warn(
+                    "access log: {} cannot be renamed for rotation ({}), so it will keep growing",
+                    file,
+                    IoErrorText.text(e));
         }
     }
 

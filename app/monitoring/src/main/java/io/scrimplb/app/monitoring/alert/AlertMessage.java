@@ -49,8 +49,8 @@ record AlertMessage(TrackedProblem tracked, Instant began, Optional<Instant> end
                 title() + " now. You will get another alert if the problem persists after the maintenance";
             case CHANGED -> title() + ". The problem now has a different cause; run 'scrimp status' for details";
             case UNKNOWN ->
-                title() + ". Only " + tracked.problem().reporter()
-                        + " can tell whether the problem is solved, but that machine is not connected";
+                title() + ". The problem was reported by " + tracked.problem().reporter()
+                        + ", which is no longer connected, so it is not known whether the problem is solved";
         };
     }
 }

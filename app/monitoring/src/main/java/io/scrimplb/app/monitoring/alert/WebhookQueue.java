@@ -139,7 +139,11 @@ final class WebhookQueue {
             delivered.accept(message);
         } else if (response.isFinal()) {
             LOG.warn(
-                    "{} rejected an alert with {}{}. It will not be resent: {}", host(), reason, quote, message.text());
+                    "{} rejected an alert with {}{}. It will not be resent. The alert was: {}",
+                    host(),
+                    reason,
+                    quote,
+                    message.text());
             report("refused " + reason, MonitoringProblem.WEBHOOK_REFUSED.about(host(), reason + quote));
             remove(message);
         } else {

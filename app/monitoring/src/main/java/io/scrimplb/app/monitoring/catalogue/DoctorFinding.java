@@ -20,7 +20,7 @@ public enum DoctorFinding implements ProblemCode {
             "process",
             "Scrimp is not running",
             "No process answers at {addresses}, so only offline checks were run.",
-            "Start it with '{command}', or pass its address with --admin-address.")),
+            "Start it with '{command}'. If it is already running, pass its address with" + " --admin-address.")),
     CONFIGURATION_VALID(passed("configuration", "{file} is valid.")),
     CONFIGURATION_DEFAULT(passed("configuration", "There is no configuration file, so the defaults apply.")),
     CONFIGURATION_ERROR(error("configuration", "The configuration has an error", "{error}.", "")),
@@ -69,13 +69,15 @@ public enum DoctorFinding implements ProblemCode {
             "ports", "UDP port {port} (HTTP/3) is open, and clients from the Internet have reached it since startup.")),
     HTTP3_NOT_VERIFIED(unknown(
             "ports",
-            "UDP port {port} (HTTP/3) is open here, but no client from the Internet has reached it since" + " startup.",
+            "UDP port {port} (HTTP/3) is open here, but no client from the Internet has reached it"
+                    + " since startup. A firewall might be blocking it.",
             "Visit the site in a browser and check again. If the result is the same, open this UDP port in the"
                     + " firewalls of this machine and its network.")),
     HTTP3_BLOCKED(warning(
             "ports",
             "{peer} cannot reach UDP port {port} (HTTP/3)",
-            "The port is open on this machine, but clients may have to fall back to TCP.",
+            "This machine is listening, so a firewall is probably blocking the port. Clients that"
+                    + " cannot reach it fall back to TCP.",
             "Open this UDP port in the firewalls of this machine and its network.")),
     CLOCKS_AGREE(passed("clock", "This machine's clock agrees with the clock on {peer}.")),
     CLOCK_NOT_VERIFIED(unknown("clock", "There is no other load balancer to compare the time with.", "")),
@@ -87,8 +89,8 @@ public enum DoctorFinding implements ProblemCode {
     SEED_FROM_FUTURE(warning(
             "clock",
             "The clocks differ",
-            "The load balancer address {seed} was published at {time}, which is in the future"
-                    + " according to this machine's clock ({now}).",
+            "The load balancer at {seed} published its address with the timestamp {time}, but this"
+                    + " machine's clock shows only {now}.",
             "Turn on NTP on both machines (timedatectl set-ntp true).")),
     VERSIONS_AGREE(passed("versions", "{peer} runs the same version, {version}.")),
     VERSIONS_DIFFER(warning(
@@ -105,12 +107,12 @@ public enum DoctorFinding implements ProblemCode {
             "seeds",
             "The address of this load balancer is not published",
             "It has not been written to {location}: {error}.",
-            "Check provider-config, and make sure that the seed source is writable.")),
+            "Check provider-config, and make sure that this load balancer can write to that location.")),
     SEED_NOT_RENEWED(error(
             "seeds",
             "The published address of this load balancer is outdated",
             "The address stored in {location} has not been refreshed since {time}: {error}.",
-            "Check provider-config, and make sure that the seed source is writable.")),
+            "Check provider-config, and make sure that this load balancer can write to that location.")),
     SEEDS_UNREADABLE(error(
             "seeds",
             "New members cannot find the load balancers",
@@ -120,7 +122,7 @@ public enum DoctorFinding implements ProblemCode {
             "seeds",
             "Some seeds are unreachable",
             "No member answers at {addresses}.",
-            "Start a load balancer at each address, or delete the address.")),
+            "Start a load balancer at each address, or remove the address from the seeds.")),
     ALL_SEEDS_UNREACHABLE(error(
             "seeds",
             "New members cannot join",
@@ -165,7 +167,7 @@ public enum DoctorFinding implements ProblemCode {
     AUTH_SHARED_ENDPOINT(warning(
             "auth",
             "{application} can be reached without auth",
-            "{other} has the same endpoint and does not require authentication.",
+            "{other} forwards requests to the same endpoint without requiring authentication.",
             "Give both applications the same 'auth' filter. Alternatively, merge the applications and"
                     + " exempt the public paths with an" + " 'unless' condition.")),
     AUTH_PUBLIC_ENDPOINT(warning(
@@ -207,7 +209,8 @@ public enum DoctorFinding implements ProblemCode {
             "Point the record to {address}. Ignore this if the record intentionally points to a proxy.")),
     DNS_NOT_VERIFIED(unknown(
             "dns",
-            "DNS cannot be verified for {domains}, because the load balancers know only their private" + " addresses.",
+            "DNS cannot be verified for {domains}, because the load balancers know only their private"
+                    + " addresses, not the public ones that the records should point to.",
             "")),
     DNS_TIMED_OUT(unknown("dns", "The name servers did not answer in time for some domains.", "")),
     FILE_LIMIT_SUFFICIENT(
@@ -222,7 +225,7 @@ public enum DoctorFinding implements ProblemCode {
     FILE_LIMIT_NEAR(error(
             "limits",
             "The process is running out of file descriptors",
-            "{open} of {limit} files are open, and further connections will be refused.",
+            "{open} of {limit} files are open. Once the limit is reached, new connections will be" + " refused.",
             "Raise the limit (LimitNOFILE={needed} in the systemd unit, or ulimit -n).")),
     CONNECTION_LIMIT_NEAR(warning(
             "limits",

@@ -26,12 +26,12 @@ public enum MonitoringProblem implements ProblemCode {
     TOO_MANY_ALERTS(warning(
             "alerts",
             "{group} has too many problems to send a separate alert for each",
-            "This alert covers all further problems of this kind.",
+            "Further problems of this kind will not get their own alerts.",
             "Run 'scrimp status' to list them.")),
     BALANCER_STATUS_MISSING(warning(
                     "load balancer",
                     "{name} does not answer",
-                    "Problems on that load balancer are missing from this list.",
+                    "If that load balancer has problems of its own, they are missing from this list.",
                     "Check that the machine is running and not overloaded, and that its network works.")
             .withCondition(Problem.AWAY));
 

@@ -35,10 +35,11 @@ public final class LoadBalancerMetrics {
             "Memory used by network buffers that are waiting for slow clients and applications.");
     private static final Descriptor MEMORY_BUDGET_USED = new Descriptor(
             "scrimp_memory_budget_used_ratio",
-            "Fraction of the connection memory budget that is in use. When it reaches 1, connections are" + " closed.");
+            "Memory used by connections, as a fraction of the memory reserved for them. At 1, some"
+                    + " connections are closed to free memory.");
     private static final Descriptor STALLED_CLOSED = new Descriptor(
             "scrimp_stalled_connections_closed_total",
-            "Connections closed because the connection memory budget was exhausted.");
+            "Connections closed because the memory reserved for connections was used up.");
 
     /**
      * Maximum number of certificate files that are reported individually in the metrics. For the remaining files, only

@@ -148,8 +148,8 @@ final class TrafficCollector implements MultiCollector {
     private void collectConditions(Collection<UpstreamCondition> all, MetricSnapshots.Builder snapshots) {
         MetricFamily states = new MetricFamily(
                 MetricNames.BACKEND_STATE,
-                "1 if the endpoint is in this state, otherwise 0. Series with the value 0 are omitted, except"
-                        + " for the state 'fit'.",
+                "1 for the endpoint's current state. The series for the state 'fit' is always present,"
+                        + " and is 0 while the endpoint is in another state.",
                 "app",
                 "backend",
                 "state");

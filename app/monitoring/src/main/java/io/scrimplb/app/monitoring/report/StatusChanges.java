@@ -103,11 +103,11 @@ final class StatusChanges {
                 } else if (was.condition() == Condition.SUSPECTED && present) {
                     events.add(ClusterEvent.info("member-recovered", Target.of(member), "answers again"));
                 } else if (!present) {
-                    events.add(
-                            ClusterEvent.warning(
-                                    "member-left",
-                                    Target.of(member),
-                                    "left the cluster; its applications still receive requests, because no other member offers them"));
+                    events.add(ClusterEvent.warning(
+                            "member-left",
+                            Target.of(member),
+                            "left the cluster; requests are still sent to its applications in case they are running,"
+                                    + " because no other member offers them"));
                 }
             }
         }

@@ -45,7 +45,7 @@ public record Discovery(
         String issuer = document.path("issuer").asText();
         if (!withoutSlash(issuer).equals(withoutSlash(configured.toString()))) {
             throw new IOException("the provider reports its issuer as \"" + MessageExcerpt.ofText(issuer)
-                    + "\"; set 'issuer' to that value");
+                    + "\", which differs from the configured issuer; set 'issuer' to that value");
         }
         List<String> methods = texts(document.path("token_endpoint_auth_methods_supported"));
         return new Discovery(

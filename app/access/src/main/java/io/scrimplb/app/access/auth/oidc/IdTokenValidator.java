@@ -69,9 +69,8 @@ final class IdTokenValidator {
             fetch(source);
         }
         if (!isSigned(token)) {
-            throw new IOException(
-                    "its ID token is not signed with a key that the provider publishes; configure the provider to"
-                            + " sign with RS256 or ES256");
+            throw new IOException("the ID token is not signed with a key that the provider publishes; configure the"
+                    + " provider to sign with RS256 or ES256");
         }
         JsonNode claims;
         try {
@@ -89,13 +88,14 @@ final class IdTokenValidator {
             // Do not chain the exception, because its message contains the token.
             throw new IOException(
                     invalid.hasExpired() || invalid.hasErrorCode(ErrorCodes.NOT_YET_VALID)
-                            ? "its ID token has expired or is not valid yet; check the clocks of this machine and the provider"
-                            : "its ID token has the wrong issuer or audience, or lacks a claim; check"
-                                    + " 'issuer' and 'client-id'");
+                            ? "the ID token has expired or is not valid yet; check the clocks of this machine and the"
+                                    + " provider"
+                            : "the ID token has the wrong issuer or audience, or lacks a claim; check 'issuer' and"
+                                    + " 'client-id'");
         }
         if ((claims.has("azp") || claims.path("aud").size() > 1)
                 && !claims.path("azp").asText().equals(clientId)) {
-            throw new IOException("its ID token was issued to another client; check client-id");
+            throw new IOException("the ID token was issued to another client; check client-id");
         }
         return claims;
     }

@@ -130,8 +130,9 @@ final class ProviderClient {
         try {
             BoundedHttpClient.Reply reply = http.send(request);
             if (reply.header("X-Scrimp-Error").orElse("").equals(ErrorCause.UNAUTHORIZED.label())) {
-                throw new IOException("the provider is itself protected by the auth filter; exclude its domain with an"
-                        + " 'unless' condition");
+                throw new IOException(
+                        "the provider is itself protected by the auth filter, so the load balancer cannot query"
+                                + " it; exempt the provider's domain from the filter with an 'unless' condition");
             }
             return reply;
         } catch (IOException e) {

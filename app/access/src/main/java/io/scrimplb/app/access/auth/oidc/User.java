@@ -43,7 +43,7 @@ public record User(String subject, String email, String name, List<String> group
     static User of(JsonNode token, JsonNode info) throws IOException {
         String subject = token.path("sub").asText();
         if (!SUBJECT.matcher(subject).matches()) {
-            throw new IOException("its ID token has no valid 'sub' claim");
+            throw new IOException("the ID token has no valid 'sub' claim");
         }
         // OpenID Connect Core, 5.3.2.
         if (!info.isMissingNode() && !info.path("sub").asText().equals(subject)) {

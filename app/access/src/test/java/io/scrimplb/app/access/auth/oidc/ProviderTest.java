@@ -135,7 +135,7 @@ class ProviderTest {
     @ParameterizedTest(name = "{0}")
     @MethodSource("wrongClaims")
     void anIdTokenIsRefused(String name, Consumer<ObjectNode> change) {
-        assertFails(change, "its ID token");
+        assertFails(change, "the ID token");
 
         assertThat(user(claims -> claims.put("azp", "scrimp")
                         .putArray("aud")

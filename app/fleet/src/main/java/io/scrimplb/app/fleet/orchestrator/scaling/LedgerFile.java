@@ -25,7 +25,8 @@ final class LedgerFile implements PrimaryLedgerStore.Disk {
         } catch (IOException | IllegalArgumentException e) {
             throw new IOException(
                     directory.path().resolve(NAME)
-                            + " cannot be read; remove it if the other orchestrators are running",
+                            + " cannot be read; if other orchestrators are running, remove the file, and they will"
+                            + " supply the list of ordered machines again",
                     e);
         }
     }

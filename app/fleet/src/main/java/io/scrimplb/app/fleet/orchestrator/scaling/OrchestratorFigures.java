@@ -22,8 +22,9 @@ public record OrchestratorFigures(
             new Descriptor("scrimp_orchestrator_master", "1 on the master, 0 on the other orchestrators.");
     private static final Descriptor ORCHESTRATOR_TERM = new Descriptor(
             "scrimp_orchestrator_term",
-            "Election term of the master orchestrator, as passed to scaling commands and webhooks. It"
-                    + " increases each time a new master acts, and is 0 on the other orchestrators.");
+            "Term number that is passed to scaling commands and webhooks. It increases whenever"
+                    + " another orchestrator takes over as master. All orchestrators except the master report"
+                    + " 0.");
     private static final Descriptor ORCHESTRATOR_DECISIONS = new Descriptor(
             "scrimp_orchestrator_decisions_total",
             "Scaling decisions made by this orchestrator while it was the master.");

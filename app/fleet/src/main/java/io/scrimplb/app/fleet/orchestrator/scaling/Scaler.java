@@ -256,7 +256,8 @@ final class Scaler {
                                 ledger.with(machine, State.REMOVING),
                                 warning(
                                         "machine-lost",
-                                        name + " has been absent for " + wait.toSeconds() + " s and is being removed"));
+                                        name + " has been absent from the cluster for " + wait.toSeconds()
+                                                + " s and is being removed"));
                     case DRAINING -> quiet(ledger.with(machine, State.STOPPING));
                     case STOPPING -> quiet(ledger.with(machine, State.REMOVING));
                     case REMOVING, REMOVED ->
@@ -284,9 +285,8 @@ final class Scaler {
             }
             return fail(
                     ledger,
-                    machine.name()
-                            + " may not have been created, and will be removed unless it joins the cluster. The error was: "
-                            + why);
+                    machine.name() + " may not have been created, because the request to the provider failed (" + why
+                            + "). If the machine does not join the cluster in time, it will be removed");
         }
         if (why != null) {
             removalTried.put(machine, now);
