@@ -93,8 +93,7 @@ final class UpstreamCompiler {
             problems.add(new SpecProblem(
                     SpecProblem.Kind.UPSTREAM,
                     name,
-                    "is not served, because its filters work only with HTTP; remove all filters except 'allow'"
-                            + " and 'deny'"));
+                    "is not served, because it is not an HTTP application but has filters that work only" + " with HTTP; remove all filters except 'allow' and 'deny'"));
             specs = List.of();
         }
         Optional<HealthCheckSpec> common =
@@ -238,7 +237,7 @@ final class UpstreamCompiler {
             problems.add(new SpecProblem(
                     SpecProblem.Kind.UPSTREAM,
                     wanted.name(),
-                    "all requests get 503, because of a filter: " + e.getMessage()));
+                    e.getMessage() + ". Until the filters are corrected, all requests get 503"));
             return FilterChain.refusing();
         }
     }

@@ -298,7 +298,7 @@ final class SeedDiscovery extends Discovery {
             }
         }
         String line = addresses.isEmpty()
-                ? "looking for a load balancer, but the seed list is still empty"
+                ? "looking for a load balancer, but the provider lists no addresses yet"
                 : "looking for a load balancer at " + String.join(", ", addresses);
         // Skip the message if it is a repeat, or if the list is empty only because the seeds have not been loaded yet.
         if ((resolved.read() || !addresses.isEmpty()) && !line.equals(logged)) {

@@ -44,7 +44,7 @@ class WrongSeedTest extends ClusterTest {
         assertThat(log.lines("WARN SeedDiagnosis - the cluster 'test'")).hasSize(4);
         assertThat(log.lines("looking for a load balancer at lb.invalid:9999, 127.0.0.1:" + free))
                 .isNotEmpty();
-        assertThat(log.lines("the seed list is still empty")).isEmpty();
+        assertThat(log.lines("the provider lists no addresses yet")).isEmpty();
 
         Node lb = loadBalancer("lb");
         awaitMembers(2, lb, backend);
@@ -100,7 +100,7 @@ class WrongSeedTest extends ClusterTest {
             lb = start(spec(Role.LOAD_BALANCER, "lb"));
         }
 
-        assertThat(log.lines("WARN")).allMatch(line -> line.contains("the seed source is slow"));
+        assertThat(log.lines("WARN")).allMatch(line -> line.contains("reading the addresses of the other load balancers is slow"));
         await().during(Duration.ofMillis(100)).until(() -> lb.told().troubles.isEmpty());
     }
 

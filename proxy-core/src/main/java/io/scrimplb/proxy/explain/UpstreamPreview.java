@@ -207,7 +207,7 @@ final class UpstreamPreview {
             case SUSPECTED -> "its machine may have failed";
             case LEAVING -> "its machine is leaving the cluster";
             case DRAINING -> "is being drained by an operator";
-            case HELD -> "its backend has asked the load balancer to hold requests briefly";
+            case HELD -> "is briefly paused by its backend, for example during a deployment";
             case SLEEPING -> "is asleep, and will be started by the next request";
             case WAITING -> "its version is not allowed to serve alongside the current version";
             case UNCHECKED -> "has not passed its health check yet";

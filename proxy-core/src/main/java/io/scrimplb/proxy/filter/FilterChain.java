@@ -179,11 +179,7 @@ public final class FilterChain {
         }
         if (!knowsAllRewrites && ordered.stream().anyMatch(FilterChain::protectsPaths)) {
             throw new IllegalArgumentException(
-                    "a child load balancer has not reported all of its rewrites, so individual paths"
-                            + " cannot be protected here. If the child runs an older version, upgrade it."
-                            + " Otherwise, the child rewrites more than " + ChildRewrites.MAX_PREFIXES
-                            + " prefixes, or the prefixes are too long. In that case, protect the paths on the child,"
-                            + " or split the application");
+                    "a child load balancer has not reported all of its rewrites, so a rewritten request" + " could bypass the filters that protect individual paths. If the child runs an older" + " version, upgrade it. If it has too many rewrites to report (more than " + ChildRewrites.MAX_PREFIXES + " prefixes, or very long ones), protect the paths on the child, or split the" + " application");
         }
         checkSize(ordered, rewrites.size());
         List<RequestFilter> filters = new ArrayList<>(specs.size());
@@ -270,8 +266,7 @@ public final class FilterChain {
         }
         if (protectedPaths * rewrites > MAX_REWRITTEN_PATHS) {
             throw new IllegalArgumentException(
-                    "the number of rewrites multiplied by the number of protected paths exceeds " + MAX_REWRITTEN_PATHS
-                            + "; split the application");
+                    "every rewrite must be checked against every protected path, and there are more than " + MAX_REWRITTEN_PATHS + " combinations; split the application");
         }
     }
 

@@ -103,8 +103,7 @@ record SavedFlow(FlowKey key, InetSocketAddress peer, InetSocketAddress socket, 
             }
         } catch (UnknownHostException | RuntimeException e) {
             log.warn(
-                    "some UDP flows of the previous process will be restarted, because their saved state"
-                            + " is invalid: {}",
+                    "some UDP flows cannot be taken over from the previous process, because their saved" + " state is invalid ({}); each affected client's next datagram starts a new flow",
                     e.toString());
         }
         return flows;

@@ -94,8 +94,7 @@ public final class ConfigFlags {
                 .arity("0..1")
                 .fallbackValue("on")
                 .description(
-                        "Receives requests through an encrypted tunnel that this backend opens. MODE is 'on', 'off' or"
-                                + " 'auto'. With a join token the default is 'auto', which prefers a direct connection within a private network")
+                        "Receives requests through an encrypted tunnel that this backend opens. MODE is" + " 'on', 'off' or 'auto'. With a join token the default is 'auto', which prefers a direct connection" + " within a private network")
                 .build();
         command.addOption(tunnel);
         return this;
@@ -141,8 +140,7 @@ public final class ConfigFlags {
 
     /** Adds {@code --admin-address} to a command that connects to a running process. */
     public ConfigFlags withProcessAddress() {
-        return withAdminAddress("Admin address to contact. The admin-token is sent only to this address. Default: the"
-                + " local process's Unix socket, which needs no token");
+        return withAdminAddress("Admin address to contact. The admin-token is sent only if you use this flag. Default: the local" + " process's Unix socket, which needs no token");
     }
 
     private ConfigFlags withAdminAddress(String description) {

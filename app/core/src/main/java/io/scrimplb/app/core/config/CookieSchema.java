@@ -82,7 +82,7 @@ final class CookieSchema {
                         .isPresent();
         return needsSecure && !cookie.find(SECURE).orElse(true)
                 ? Optional.of(
-                        "'secure' cannot be false here, because browsers discard such a cookie; remove 'secure'. A cookie must be secure if 'same-site' is 'none', or if the name begins with __Host- or __Secure-")
+                        "'secure' cannot be false here, because browsers discard an insecure cookie if" + " 'same-site' is 'none' or its name begins with __Host- or __Secure-; remove" + " 'secure'")
                 : Optional.empty();
     }
 

@@ -87,9 +87,7 @@ final class RolloutSchema {
                     Key.of(
                                     "prefer",
                                     ScalarTypes.choice("preference", RolloutSettings.Prefer.class),
-                                    "Which of the compatible versions gets the requests. The other"
-                                            + " versions get only the requests that the preferred version cannot"
-                                            + " take. Has no effect if 'canary' or 'automatic' is set.")
+                                    "Which version gets the requests when several compatible versions" + " are running. The other versions get only the requests that the" + " preferred version cannot take. Has no effect if 'canary' or" + " 'automatic' is set.")
                             .defaultsTo("none"),
                     Key.of(
                             "canary",
@@ -98,8 +96,7 @@ final class RolloutSchema {
                     Key.of(
                                     "canary-key",
                                     BalanceSchema.HASH_KEY_TYPE,
-                                    "Requests with the same value for this key get the same version. If"
-                                            + " the value is missing, the client's address is used.")
+                                    "The part of a request that decides which version serves it." + " Requests with the same value get the same version. If a request" + " has no such value, the client's address is used.")
                             .defaultsTo("client"),
                     Key.of(
                             "pin",

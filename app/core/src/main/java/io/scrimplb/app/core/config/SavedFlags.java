@@ -92,8 +92,7 @@ public final class SavedFlags {
             throw problem(
                     file,
                     key,
-                    "would be replaced by --join HOST; leave out the flag, or first remove 'provider' and"
-                            + " 'provider-config'");
+                    "would be replaced by --join HOST, so nothing was saved; leave out the flag, or" + " first remove 'provider' and 'provider-config' from the file");
         }
     }
 
@@ -115,7 +114,7 @@ public final class SavedFlags {
                 throw problem(
                         value.origin(),
                         value.path(),
-                        "would override the saved flag; change or remove this variable instead");
+                        "nothing was saved, because this environment variable would override the value" + " in the file; change the variable, or unset it and try again");
             }
         }
     }

@@ -12,12 +12,12 @@ public enum CoreProblem implements ProblemCode {
     CONFIGURATION_INVALID(error(
             "configuration file",
             "The configuration file on {machine} is not in force",
-            "{errors}. The process keeps its previous configuration, but would fail to restart.",
+            "{errors}. The process keeps its previous configuration, but cannot be restarted until the" + " file is corrected.",
             "Correct the file and run 'scrimp reload'.")),
     CONFIGURATION_NOT_RELOADED(error(
             "configuration file",
             "The configuration file on {machine} is not in force",
-            "The file is valid again, but has not been applied since the last reload failed.",
+            "The last reload failed. The file is valid again, but the process still uses its previous" + " configuration.",
             "Run 'scrimp reload'.")),
     CONFIGURATION_PARTLY_IGNORED(warning(
             "configuration file",
@@ -32,7 +32,7 @@ public enum CoreProblem implements ProblemCode {
     CONFIGURATION_CONFLICT(warning(
             "configuration conflict",
             "Two changes to {name} are in conflict",
-            "Both changes set the same key, and only the later value is in effect.",
+            "Two load balancers changed the same key independently, and only the later value is in" + " effect.",
             "Choose one of the changes in the console or at /api/v1/config/{name}/conflicts.")),
     SHARED_CONFIGURATION_INVALID(warning(
             "shared configuration",
@@ -104,7 +104,7 @@ public enum CoreProblem implements ProblemCode {
     JOIN_TOKEN_EXPIRING(warning(
             "credential",
             "{machine} may be unable to rejoin after a restart",
-            "Its join-token is valid only until {time}, and the machine cannot save a credential of its own.",
+            "Its join-token is valid only until {time}, and the machine cannot save the credential that" + " would let it rejoin after that time.",
             "Give the machine a writable state directory, or a new token from 'scrimp token create'.")),
     JOIN_TOKEN_EXPIRED(error(
                     "credential",
@@ -124,7 +124,7 @@ public enum CoreProblem implements ProblemCode {
                     "credential",
                     "The token {token} expires soon",
                     "It expires at {time}.",
-                    "Replace it with a new token from 'scrimp token create', and then run 'scrimp revoke {name}'.")
+                    "Replace it with a new token from 'scrimp token create', and then revoke the old" + " token with 'scrimp revoke {name}'.")
             .withCondition(Problem.EXPIRY)),
     /**
      * Replaces {@code BACKEND_GONE} for a backend that was installed together with a load balancer. The Linux package
@@ -157,8 +157,7 @@ public enum CoreProblem implements ProblemCode {
     BACKEND_LINK_BROKEN(warning(
             "link",
             "A link of {machine} is broken",
-            "The link between {member} and {other} is broken. Another member relays their cluster messages,"
-                    + " but cannot relay requests.",
+            "The link between {member} and {other} is broken. Another member relays their cluster" + " messages, but client requests cannot pass between the two.",
             "Check the firewalls and routes between these addresses, in both directions.")),
     SEED_SOURCE_FAILED(warning("cluster", "{machine} cannot read its seeds", "{diagnosis}", "{advice}")),
     SEED_UNREACHABLE(warning("cluster", "{machine} cannot reach its cluster", "{diagnosis}", "{advice}")),

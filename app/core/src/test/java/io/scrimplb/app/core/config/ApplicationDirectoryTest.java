@@ -223,7 +223,7 @@ class ApplicationDirectoryTest {
         assertThat(lines(read()))
                 .containsExactlyInAnyOrder(
                         "a.scrimp.json: is larger than 128 KiB; check that it is the right file",
-                        "c.scrimp.json: is ignored, because the files read so far have reached the limit of 1024 KiB");
+                        "c.scrimp.json: is ignored, because the application files together would exceed the limit of 1024 KiB");
     }
 
     @Test

@@ -206,8 +206,7 @@ public final class LoadBalancer implements RunningRole {
         if (proxy.members().hasSleepingApplication()) {
             proxy.handover().leaveNewConnections(ClientGate.LONGEST);
             log.info(
-                    "an application is stopped by 'sleep-after', so new connections wait up to {} s for the"
-                            + " new load balancer process",
+                    "new connections wait up to {} s for the new load balancer process, because only" + " that process can wake the applications that 'sleep-after' has stopped",
                     ClientGate.LONGEST.toSeconds());
         }
     }

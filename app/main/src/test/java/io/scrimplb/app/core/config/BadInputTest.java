@@ -314,7 +314,7 @@ class BadInputTest {
                         .problems())
                 .singleElement()
                 .asString()
-                .contains("backend-config.applications[0]: its settings", "only 8192 can be announced");
+                .contains("backend-config.applications[0]: its settings", "only 8192 can be sent to a load balancer");
         assertThat(LOADING.text(
                                 directory,
                                 "scrimp.json",

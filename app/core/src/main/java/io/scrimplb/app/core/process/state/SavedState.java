@@ -227,7 +227,7 @@ public final class SavedState {
 
     void close(Duration limit) {
         if (!worker.close(limit) && writing) {
-            log.warn("{} may not be saved, because the disk does not respond", path());
+            log.warn("the latest changes to {} might be lost, because the disk does not respond", path());
         }
         CompletableFuture<Optional<String>> unwritten = takeNext();
         if (unwritten != null) {

@@ -196,9 +196,7 @@ final class EnrollmentService {
                                         .count()
                                 >= MAX_TOKEN_MACHINES)) {
             throw new RefusedException(
-                    "too many machines have recently joined with tokens. This machine gets no credential of"
-                            + " its own and cannot rejoin after its token expires; create a new token. The maximum"
-                            + " number of machines per token is " + MAX_MACHINES_OF_TOKEN);
+                    "too many machines have recently joined with tokens (one token allows at most " + MAX_MACHINES_OF_TOKEN + "), so this machine was not registered and cannot rejoin after its token expires;" + " give it a new token");
         }
     }
 
