@@ -93,7 +93,8 @@ final class UpstreamCompiler {
             problems.add(new SpecProblem(
                     SpecProblem.Kind.UPSTREAM,
                     name,
-                    "is not served, because it is not an HTTP application but has filters that work only" + " with HTTP; remove all filters except 'allow' and 'deny'"));
+                    "is not served, because it is not an HTTP application but has filters that work only"
+                            + " with HTTP; remove all filters except 'allow' and 'deny'"));
             specs = List.of();
         }
         Optional<HealthCheckSpec> common =

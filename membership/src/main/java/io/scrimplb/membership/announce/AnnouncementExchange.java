@@ -60,7 +60,9 @@ public final class AnnouncementExchange {
 
     private static final Logger LOG = LoggerFactory.getLogger(AnnouncementExchange.class);
 
-    private static final String TOO_LARGE = "its announcement has more than " + WireLimits.TOKEN_MESSAGE_BYTES + " bytes, which is the limit for a member with a join token. The load balancer keeps the member's" + " previous list of applications; announce fewer applications, or join with the cluster secret";
+    private static final String TOO_LARGE = "its announcement has more than " + WireLimits.TOKEN_MESSAGE_BYTES
+            + " bytes, which is the limit for a member with a join token. The load balancer keeps the member's"
+            + " previous list of applications; announce fewer applications, or join with the cluster secret";
 
     private final WireCodec codec = new WireCodec();
     private final OwnAnnouncement own;

@@ -47,7 +47,9 @@ public final class BackendTable {
     public record Known(Announcement announcement, MemberFacts facts) {}
 
     private static final String NO_ROOM =
-            "its applications need more memory than this load balancer reserves for announcements. The" + " load balancer keeps the member's previous list of applications; announce fewer domains and" + " paths";
+            "its applications need more memory than this load balancer reserves for announcements. The"
+                    + " load balancer keeps the member's previous list of applications; announce fewer domains and"
+                    + " paths";
 
     /** Maximum number of backends. Additional backends are ignored until others leave. */
     static final int MAX_BACKENDS = 1_000;

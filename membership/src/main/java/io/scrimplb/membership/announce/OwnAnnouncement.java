@@ -73,7 +73,9 @@ public final class OwnAnnouncement {
             } else if (names.add(application.identity())) {
                 good.add(application);
             } else {
-                problems.add("application " + application.name() + " is announced only once, although it is defined twice with the same name and address;" + " remove one definition");
+                problems.add("application " + application.name()
+                        + " is announced only once, although it is defined twice with the same name and address;"
+                        + " remove one definition");
             }
         }
         makeRoom(good, problems);

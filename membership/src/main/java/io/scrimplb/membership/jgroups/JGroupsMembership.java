@@ -390,7 +390,8 @@ public final class JGroupsMembership implements Membership {
             try {
                 // Wait for the seeds first. A search without them would fail and delay joining by half a second.
                 if (!seedReader.awaitFirst(FIRST_SEEDS_MILLIS) && spec.role() == Role.LOAD_BALANCER) {
-                    LOG.warn("reading the addresses of the other load balancers is slow; this load balancer is" + " starting alone, and will join the others once it has read their addresses");
+                    LOG.warn("reading the addresses of the other load balancers is slow; this load balancer is"
+                            + " starting alone, and will join the others once it has read their addresses");
                 }
                 stack.channel().connect(spec.clusterName());
                 joined.complete(null);

@@ -108,7 +108,8 @@ final class SeedDiagnosis {
                 DialResult found = resultOf(address);
                 if (found.outcome().mayBeAMember()) {
                     ClusterProblem cause = found.outcome() == DialResult.Outcome.MEMBER
-                            ? Kind.JOIN_PENDING.of("the member at that address responds, but has not admitted this member yet")
+                            ? Kind.JOIN_PENDING.of(
+                                    "the member at that address responds, but has not admitted this member yet")
                             : cause(found, PATIENCE_NANOS, false).orElse(SILENT);
                     return Optional.of(notFound(List.of(seed.getKey()), cause));
                 }

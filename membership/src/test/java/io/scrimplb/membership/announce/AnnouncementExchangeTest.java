@@ -307,7 +307,11 @@ class AnnouncementExchangeTest {
 
         assertThat(told).hasSizeBetween(10, 30).doesNotContain(last.name() + " 2 " + LIMITS);
         assertThat(troubles).hasSize(101 - told.size()).last().asString().contains("more memory");
-        assertThat(reports()).hasSize(troubles.size()).first().asString().contains("keeps the member's previous list of applications");
+        assertThat(reports())
+                .hasSize(troubles.size())
+                .first()
+                .asString()
+                .contains("keeps the member's previous list of applications");
         exchange.received(from(last, Grant.FULL), offer, 4_000);
         assertThat(told)
                 .as("those with the secret have room of their own")

@@ -100,7 +100,8 @@ class WrongSeedTest extends ClusterTest {
             lb = start(spec(Role.LOAD_BALANCER, "lb"));
         }
 
-        assertThat(log.lines("WARN")).allMatch(line -> line.contains("reading the addresses of the other load balancers is slow"));
+        assertThat(log.lines("WARN"))
+                .allMatch(line -> line.contains("reading the addresses of the other load balancers is slow"));
         await().during(Duration.ofMillis(100)).until(() -> lb.told().troubles.isEmpty());
     }
 

@@ -179,7 +179,12 @@ public final class FilterChain {
         }
         if (!knowsAllRewrites && ordered.stream().anyMatch(FilterChain::protectsPaths)) {
             throw new IllegalArgumentException(
-                    "a child load balancer has not reported all of its rewrites, so a rewritten request" + " could bypass the filters that protect individual paths. If the child runs an older" + " version, upgrade it. If it has too many rewrites to report (more than " + ChildRewrites.MAX_PREFIXES + " prefixes, or very long ones), protect the paths on the child, or split the" + " application");
+                    "a child load balancer has not reported all of its rewrites, so a rewritten request"
+                            + " could bypass the filters that protect individual paths. If the child runs an older"
+                            + " version, upgrade it. If it has too many rewrites to report (more than "
+                            + ChildRewrites.MAX_PREFIXES
+                            + " prefixes, or very long ones), protect the paths on the child, or split the"
+                            + " application");
         }
         checkSize(ordered, rewrites.size());
         List<RequestFilter> filters = new ArrayList<>(specs.size());
@@ -266,7 +271,8 @@ public final class FilterChain {
         }
         if (protectedPaths * rewrites > MAX_REWRITTEN_PATHS) {
             throw new IllegalArgumentException(
-                    "every rewrite must be checked against every protected path, and there are more than " + MAX_REWRITTEN_PATHS + " combinations; split the application");
+                    "every rewrite must be checked against every protected path, and there are more than "
+                            + MAX_REWRITTEN_PATHS + " combinations; split the application");
         }
     }
 

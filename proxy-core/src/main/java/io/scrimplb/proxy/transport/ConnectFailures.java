@@ -43,7 +43,8 @@ public final class ConnectFailures {
     /** If the failure has a known cause on this machine, describes the cause and the fix. Otherwise returns null. */
     static @Nullable String remedy(Throwable cause) {
         if (cause instanceof AdminAddressException) {
-            return "it is an admin address of Scrimp LB, which must not receive client traffic; correct the" + " application's port, or change admin-address";
+            return "it is an admin address of Scrimp LB, which must not receive client traffic; correct the"
+                    + " application's port, or change admin-address";
         }
         if (noLocalPort(cause)) {
             return "no local port is free; widen the sysctl net.ipv4.ip_local_port_range or add endpoints";

@@ -103,7 +103,8 @@ record SavedFlow(FlowKey key, InetSocketAddress peer, InetSocketAddress socket, 
             }
         } catch (UnknownHostException | RuntimeException e) {
             log.warn(
-                    "some UDP flows cannot be taken over from the previous process, because their saved" + " state is invalid ({}); each affected client's next datagram starts a new flow",
+                    "some UDP flows cannot be taken over from the previous process, because their saved"
+                            + " state is invalid ({}); each affected client's next datagram starts a new flow",
                     e.toString());
         }
         return flows;

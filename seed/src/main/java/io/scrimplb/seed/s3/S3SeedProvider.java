@@ -107,7 +107,9 @@ public final class S3SeedProvider implements SeedProvider, SeedStore {
             if (plain.status() / 100 == 2) {
                 conditional = false;
                 log.warn(
-                        "the storage service for {} does not support conditional writes, so load" + " balancers that publish their addresses at the same time might overwrite each" + " other's entries",
+                        "the storage service for {} does not support conditional writes, so load"
+                                + " balancers that publish their addresses at the same time might overwrite each"
+                                + " other's entries",
                         where);
             }
             reply = plain;

@@ -88,7 +88,8 @@ final class AdminHandler {
      */
     Admission admit(HttpRequest request, InetAddress client) throws RequestRefusedException {
         if (!published && ForwardingGuard.isFromLoadBalancer(request.headers())) {
-            throw new RequestRefusedException(403, "an admin address cannot be the endpoint of an application; correct the application's port");
+            throw new RequestRefusedException(
+                    403, "an admin address cannot be the endpoint of an application; correct the application's port");
         }
         if (hostGuard != null && !hostGuard.admits(request.headers().getAll(HttpHeaderNames.HOST))) {
             throw new RequestRefusedException(

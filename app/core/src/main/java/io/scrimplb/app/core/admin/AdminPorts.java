@@ -92,7 +92,9 @@ public final class AdminPorts {
                 }
             } catch (IOException e) {
                 log.warn(
-                        "cannot mark port {} as an admin address ({}), so other Scrimp LB processes on" + " this machine could expose it as a TCP application; set admin-token to protect" + " it",
+                        "cannot mark port {} as an admin address ({}), so other Scrimp LB processes on"
+                                + " this machine could expose it as a TCP application; set admin-token to protect"
+                                + " it",
                         port,
                         e.getMessage());
             }

@@ -314,6 +314,7 @@ public final class ConfigResources {
                 ? Reply.text(200, name + " was removed from the list of load balancers")
                 : Reply.text(
                         404,
-                        "only an absent load balancer can be removed, and none has this name; GET " + ALL + " lists the load balancers");
+                        "only an absent load balancer can be removed, and none has this name; GET " + ALL
+                                + " lists the load balancers");
     }
 }

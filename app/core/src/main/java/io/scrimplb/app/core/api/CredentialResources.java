@@ -107,7 +107,10 @@ public final class CredentialResources {
                 return failure(e);
             } catch (TimeoutException e) {
                 return Reply.text(
-                        504, "timed out after " + WAIT_SECONDS + " s, so it is not known whether the request took effect; check 'scrimp members'" + " before you try again");
+                        504,
+                        "timed out after " + WAIT_SECONDS
+                                + " s, so it is not known whether the request took effect; check 'scrimp members'"
+                                + " before you try again");
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
                 return Reply.text(

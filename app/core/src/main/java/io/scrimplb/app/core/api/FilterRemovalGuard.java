@@ -40,7 +40,9 @@ final class FilterRemovalGuard {
                     && !sent.has(key)) {
                 throw new StoreException(
                         StoreException.Kind.INVALID,
-                        "nothing was saved, because this would remove the document's existing " + key + "; include that key in the request to keep it, or set the key to null to remove" + " it");
+                        "nothing was saved, because this would remove the document's existing " + key
+                                + "; include that key in the request to keep it, or set the key to null to remove"
+                                + " it");
             }
         }
         if (sent.has(FILTERS) && sent.get(FILTERS).isEmpty()) {
@@ -64,7 +66,10 @@ final class FilterRemovalGuard {
         if (!named.containsAll(dropped)) {
             throw new StoreException(
                     StoreException.Kind.INVALID,
-                    "nothing was saved, because this would remove existing filters from the document (" + String.join(", ", dropped) + "); to keep them, include them in the request. To remove them, add ?" + PARAMETER + "=" + String.join(",", dropped));
+                    "nothing was saved, because this would remove existing filters from the document ("
+                            + String.join(", ", dropped)
+                            + "); to keep them, include them in the request. To remove them, add ?" + PARAMETER + "="
+                            + String.join(",", dropped));
         }
     }
 

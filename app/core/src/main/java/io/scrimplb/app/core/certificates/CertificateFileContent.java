@@ -85,7 +85,9 @@ public final class CertificateFileContent {
                             () -> new PemException("contains no certificate that matches the key in " + file.key()));
             List<String> notes = new ArrayList<>();
             if (ordered.rearranged()) {
-                notes.add("its certificates are not in order, or some do not belong to the chain; the load" + " balancer corrects this, and sends " + ordered.certificates().size() + " of the " + there.size() + " certificates to clients");
+                notes.add("its certificates are not in order, or some do not belong to the chain; the load"
+                        + " balancer corrects this, and sends "
+                        + ordered.certificates().size() + " of the " + there.size() + " certificates to clients");
             }
             return new Usable(new CertificateSpec(file.name(), ordered.certificates(), privateKey), notes);
         } catch (PemException e) {

@@ -184,7 +184,9 @@ public final class AdminClient {
         boolean withheld = reply.status() == HttpURLConnection.HTTP_UNAUTHORIZED && kind == Kind.GUESSED;
         return address
                 + (withheld
-                        ? " denied access. Run this command with sudo and the same -c FILE as the running" + " process. Alternatively, specify --admin-address; the admin-token is sent only" + " to an address that you specify"
+                        ? " denied access. Run this command with sudo and the same -c FILE as the running"
+                                + " process. Alternatively, specify --admin-address; the admin-token is sent only"
+                                + " to an address that you specify"
                         : " refused the request: " + reply.text());
     }
 

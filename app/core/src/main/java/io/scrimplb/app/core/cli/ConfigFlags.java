@@ -93,8 +93,9 @@ public final class ConfigFlags {
                 .type(String.class)
                 .arity("0..1")
                 .fallbackValue("on")
-                .description(
-                        "Receives requests through an encrypted tunnel that this backend opens. MODE is" + " 'on', 'off' or 'auto'. With a join token the default is 'auto', which prefers a direct connection" + " within a private network")
+                .description("Receives requests through an encrypted tunnel that this backend opens. MODE is"
+                        + " 'on', 'off' or 'auto'. With a join token the default is 'auto', which prefers a direct connection"
+                        + " within a private network")
                 .build();
         command.addOption(tunnel);
         return this;
@@ -135,12 +136,14 @@ public final class ConfigFlags {
 
     /** Adds {@code --admin-address} to a command that starts a process. */
     public ConfigFlags withAdminAddress() {
-        return withAdminAddress("Address for health checks, metrics and status, or 'off'");
+        return withAdminAddress("Address for health, metrics and status, or 'off'");
     }
 
     /** Adds {@code --admin-address} to a command that connects to a running process. */
     public ConfigFlags withProcessAddress() {
-        return withAdminAddress("Admin address to contact. The admin-token is sent only if you use this flag. Default: the local" + " process's Unix socket, which needs no token");
+        return withAdminAddress(
+                "Admin address to contact. The admin-token is sent only if you use this flag. Default: the local"
+                        + " process's Unix socket, which needs no token");
     }
 
     private ConfigFlags withAdminAddress(String description) {

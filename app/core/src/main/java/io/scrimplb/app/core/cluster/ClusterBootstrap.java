@@ -129,7 +129,9 @@ public final class ClusterBootstrap {
             log.info("generated a secret for the new cluster in {}", directory.path());
         } catch (IOException e) {
             log.warn(
-                    "the secret of the new cluster cannot be saved in {} ({}). The secret will be lost" + " when this load balancer restarts, and invited machines will then be unable to" + " rejoin. Set state-dir to a directory that this user can write to",
+                    "the secret of the new cluster cannot be saved in {} ({}). The secret will be lost"
+                            + " when this load balancer restarts, and invited machines will then be unable to"
+                            + " rejoin. Set state-dir to a directory that this user can write to",
                     directory.path(),
                     IoErrorText.text(e));
         }
@@ -161,7 +163,11 @@ public final class ClusterBootstrap {
         }
         throw new StartException(
                 StartException.Kind.CONFIGURATION,
-                "this backend has not joined a cluster, and cannot join a local load balancer because it" + " finds no cluster secret in " + config.loadBalancer().tls().statePath() + " (both must run as the same user); run 'scrimp invite' on a load balancer, then run the" + " printed command here");
+                "this backend has not joined a cluster, and cannot join a local load balancer because it"
+                        + " finds no cluster secret in "
+                        + config.loadBalancer().tls().statePath()
+                        + " (both must run as the same user); run 'scrimp invite' on a load balancer, then run the"
+                        + " printed command here");
     }
 
     /**
@@ -252,7 +258,8 @@ public final class ClusterBootstrap {
         } catch (SecretException e) {
             throw new StartException(
                     StartException.Kind.FAILED,
-                    "this machine cannot join, because the load balancer's response to the invitation" + " cannot be read; upgrade the older of the two machines");
+                    "this machine cannot join, because the load balancer's response to the invitation"
+                            + " cannot be read; upgrade the older of the two machines");
         }
     }
 

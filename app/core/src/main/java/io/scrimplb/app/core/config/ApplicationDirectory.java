@@ -298,7 +298,8 @@ public final class ApplicationDirectory {
                 problems.add(
                         new ValueOrigin.InFile(file.getValue().toString(), 0, 0),
                         "",
-                        "is ignored, because the application files together would exceed the limit of " + MAX_BYTES / 1024 + " KiB");
+                        "is ignored, because the application files together would exceed the limit of "
+                                + MAX_BYTES / 1024 + " KiB");
             }
         }
     }

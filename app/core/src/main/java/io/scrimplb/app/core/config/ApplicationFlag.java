@@ -227,7 +227,8 @@ public record ApplicationFlag(
         /** Returns a URL with its port and without a path. */
         private static String normalised(Matcher url) throws BadValueException {
             if (url.group(4) != null && !url.group(4).equals("/")) {
-                throw new BadValueException("a target cannot have a path; leave out " + QuotedText.quote(url.group(4)) + ", and use 'scrimp edit' to add a rewrite filter that sends requests to that path");
+                throw new BadValueException("a target cannot have a path; leave out " + QuotedText.quote(url.group(4))
+                        + ", and use 'scrimp edit' to add a rewrite filter that sends requests to that path");
             }
             String usualPort = Map.of("http", ":80", "https", ":443").getOrDefault(url.group(1), "");
             String address = url.group(2) + Objects.requireNonNullElse(url.group(3), usualPort);

@@ -30,7 +30,10 @@ final class ApplicationSchema {
     static final Key<String> NAME = Key.of(
                     "name",
                     ScalarTypes.NAME,
-                    "Name of the application. For a file in application-config-dir, the default is the" + " file name. If several backends announce the same name, requests are balanced" + " across them. You can also define an application several times on one machine, with" + " the same name, domains and paths but different addresses.")
+                    "Name of the application. For a file in application-config-dir, the default is the"
+                            + " file name. If several backends announce the same name, requests are balanced"
+                            + " across them. You can also define an application several times on one machine, with"
+                            + " the same name, domains and paths but different addresses.")
             .mandatory();
     static final Key<Integer> LISTEN_PORT = Key.of(
             "listen-port",
@@ -66,16 +69,22 @@ final class ApplicationSchema {
     static final Key<String> VERSION = Key.of(
             "version",
             ScalarTypes.VERSION,
-            "Version of the application, such as 1.4.2. A new version that is incompatible with the" + " current one is put on hold, and gets no regular traffic. See" + " [Versions](../how-to/versions.md).");
+            "Version of the application, such as 1.4.2. A new version that is incompatible with the"
+                    + " current one is put on hold, and gets no regular traffic. See"
+                    + " [Versions](../how-to/versions.md).");
     static final Key<Integer> WEIGHT = Key.of(
                     "weight",
                     ScalarTypes.integer(0, 1000),
-                    "Share of the requests, relative to the weights of the other endpoints. With 0, the" + " endpoint serves only clients that already have a sticky session with it.")
+                    "Share of the requests, relative to the weights of the other endpoints. With 0, the"
+                            + " endpoint serves only clients that already have a sticky session with it.")
             .defaultsTo("100");
     static final Key<PemTypes.Authorities> CA = Key.of(
             "ca",
             PemTypes.AUTHORITIES,
-            "PEM file with the CA that signed the application's certificate. The file is read on the" + " machine where this setting is defined. If the application is defined in" + " application-config-dir, changes to the PEM file apply without a restart. Default: the CAs" + " that Java trusts.");
+            "PEM file with the CA that signed the application's certificate. The file is read on the"
+                    + " machine where this setting is defined. If the application is defined in"
+                    + " application-config-dir, changes to the PEM file apply without a restart. Default: the CAs"
+                    + " that Java trusts.");
     static final Key<String> SERVER_NAME = Key.of(
             "server-name",
             NetworkTypes.EXACT_DOMAIN,

@@ -78,7 +78,8 @@ public final class AuthSchema {
     static final Key<String> LOGIN = Key.of(
                     "login",
                     ScalarTypes.NAME,
-                    "Name of the login service to use, as defined under 'logins' on the load balancer." + " Use either this key or 'users'.")
+                    "Name of the login service to use, as defined under 'logins' on the load balancer."
+                            + " Use either this key or 'users'.")
             .protective();
 
     static final Key<List<String>> EMAILS = Key.of(

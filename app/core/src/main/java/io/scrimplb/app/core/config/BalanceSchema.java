@@ -47,7 +47,8 @@ final class BalanceSchema {
     static final Key<HashKey> HASH = Key.of(
             "key",
             HASH_KEY_TYPE,
-            "For the 'hash' policy: the part of a request that selects the endpoint. Requests with the" + " same value go to the same endpoint. Default: 'client', which is the client's address.");
+            "For the 'hash' policy: the part of a request that selects the endpoint. Requests with the"
+                    + " same value go to the same endpoint. Default: 'client', which is the client's address.");
     static final Key<String> COST_PATH =
             Key.of("path", ScalarTypes.PATH_PREFIX, "Matches only requests whose path has this prefix.");
     static final Key<String> COST_HEADER =
@@ -60,7 +61,8 @@ final class BalanceSchema {
     static final Key<List<Values>> COSTS = Key.of(
             "costs",
             new ListType<>("costs", ObjectType.optional(COST_PATH, COST_HEADER, COST_CPU, COST_MEMORY)),
-            "For the 'drf' policy: resources that a request uses while it runs. A request uses the first" + " entry of this list that it matches.");
+            "For the 'drf' policy: resources that a request uses while it runs. A request uses the first"
+                    + " entry of this list that it matches.");
 
     static final Key<Values> BALANCE = Key.of(
                     "balance",

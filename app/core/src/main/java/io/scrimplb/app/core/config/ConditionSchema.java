@@ -78,12 +78,15 @@ final class ConditionSchema {
     static final Key<Values> WHEN = Key.of(
                     "when",
                     CONDITION,
-                    "Applies the filters in the same list entry only to requests that match this" + " condition. All keys of the condition must match. If a key lists several values," + " one match is enough.")
+                    "Applies the filters in the same list entry only to requests that match this"
+                            + " condition. All keys of the condition must match. If a key lists several values,"
+                            + " one match is enough.")
             .protective();
     static final Key<List<Values>> UNLESS = Key.of(
             "unless",
             new ListType<>("conditions", CONDITION, true),
-            "Skips the filters in the same list entry for requests that match this condition. If you" + " give a list of conditions, one match is enough.");
+            "Skips the filters in the same list entry for requests that match this condition. If you"
+                    + " give a list of conditions, one match is enough.");
 
     private ConditionSchema() {}
 

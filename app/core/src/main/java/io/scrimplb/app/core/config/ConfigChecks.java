@@ -194,7 +194,10 @@ public final class ConfigChecks {
             problems.add(
                     application.origin(),
                     application.path(),
-                    "its settings (balance, filters and so on) take " + length + " characters, but only " + WireLimits.SETTINGS_CHARS + " can be sent to a load balancer; shorten the settings, or define them on the load" + " balancer");
+                    "its settings (balance, filters and so on) take " + length + " characters, but only "
+                            + WireLimits.SETTINGS_CHARS
+                            + " can be sent to a load balancer; shorten the settings, or define them on the load"
+                            + " balancer");
         }
     }
 
@@ -309,7 +312,9 @@ public final class ConfigChecks {
             problems.add(
                     root,
                     ScrimpSchema.ADMIN_TOKEN,
-                    "is a client token from 'scrimp token create', which the server accepts without any" + " configuration; remove this key. If you also want a fixed token with full access," + " set this key to the output of 'scrimp secret'");
+                    "is a client token from 'scrimp token create', which the server accepts without any"
+                            + " configuration; remove this key. If you also want a fixed token with full access,"
+                            + " set this key to the output of 'scrimp secret'");
         }
         Optional<HostPort> address = root.find(ScrimpSchema.ADMIN_ADDRESS).flatMap(given -> given);
         if (address.isPresent()

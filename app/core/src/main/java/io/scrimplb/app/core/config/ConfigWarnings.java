@@ -98,7 +98,9 @@ public final class ConfigWarnings {
         List<String> lines = new ArrayList<>();
         for (FilterSpec filter : filters) {
             if (filter.unconditional() instanceof AuthSpec auth && !auth.login().isEmpty()) {
-                lines.add("auth refers to the login " + auth.login() + ", which cannot be verified from this file. Make sure that every load balancer defines" + " that login in load-balancer-config.logins; otherwise clients get 503");
+                lines.add("auth refers to the login " + auth.login()
+                        + ", which cannot be verified from this file. Make sure that every load balancer defines"
+                        + " that login in load-balancer-config.logins; otherwise clients get 503");
             }
         }
         return lines;
@@ -117,7 +119,9 @@ public final class ConfigWarnings {
     public void checkToken(JoinToken token, String key) {
         Optional<Instant> end = token.grant().joinsUntil();
         if (end.isPresent() && !token.grant().mayJoin(Instant.now())) {
-            warnings.add(key + " expired at " + end.get() + " according to this machine's clock; unless that clock is wrong, create a new token with" + " 'scrimp token create' on a load balancer");
+            warnings.add(key + " expired at " + end.get()
+                    + " according to this machine's clock; unless that clock is wrong, create a new token with"
+                    + " 'scrimp token create' on a load balancer");
         }
     }
 

@@ -81,8 +81,8 @@ final class CookieSchema {
                         .filter(name -> name.matches("(?i)__(Host|Secure)-.*"))
                         .isPresent();
         return needsSecure && !cookie.find(SECURE).orElse(true)
-                ? Optional.of(
-                        "'secure' cannot be false here, because browsers discard an insecure cookie if" + " 'same-site' is 'none' or its name begins with __Host- or __Secure-; remove" + " 'secure'")
+                ? Optional.of("'secure' cannot be false here, because browsers discard an insecure cookie if"
+                        + " 'same-site' is 'none' or its name begins with __Host- or __Secure-; remove" + " 'secure'")
                 : Optional.empty();
     }
 

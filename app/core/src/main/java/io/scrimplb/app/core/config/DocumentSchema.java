@@ -90,7 +90,10 @@ final class DocumentSchema {
     static final Key<ApplicationOwner> OWNER = Key.of(
             "owner",
             new ScalarType<>("domain, :port or domain:port", ApplicationOwner::parse),
-            "The tenant (a backend with a restricted join token) whose application gets this name and" + " these settings. Identify the tenant by a domain or port that it serves, such as" + " blog.example.com. Default: the name and settings belong to the application on your own" + " machines.");
+            "The tenant (a backend with a restricted join token) whose application gets this name and"
+                    + " these settings. Identify the tenant by a domain or port that it serves, such as"
+                    + " blog.example.com. Default: the name and settings belong to the application on your own"
+                    + " machines.");
 
     private static final ObjectType APPLICATION = application();
     private static final ObjectType STATIC_BACKEND =

@@ -165,7 +165,8 @@ public final class FilterSchema {
     static final Key<Boolean> COMPRESS = Key.of(
             "compress",
             ScalarTypes.BOOLEAN,
-            "Compresses text, JSON and similar content with zstd or gzip. If any filter in the list sets" + " this key to false, compression is off.");
+            "Compresses text, JSON and similar content with zstd or gzip. If any filter in the list sets"
+                    + " this key to false, compression is off.");
 
     /** The keys of all filter kinds. When adding a kind, update both this list and {@link #filters}. */
     private static final List<Key<?>> KINDS = List.of(

@@ -168,7 +168,8 @@ final class InlinedFiles {
             chars += content.length();
             if (directory.isPresent() && chars > MAX_CHARS_OF_DIRECTORY_FILE) {
                 throw new BadValueException(
-                        "would bring the total above the 1 MiB of pages and certificates that a backend" + " can announce; use smaller or fewer files");
+                        "would bring the total above the 1 MiB of pages and certificates that a backend"
+                                + " can announce; use smaller or fewer files");
             }
             return Optional.of(Scalar.of(written.origin(), content));
         } catch (BadValueException bad) {

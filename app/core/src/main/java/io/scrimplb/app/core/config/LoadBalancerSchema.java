@@ -74,7 +74,10 @@ final class LoadBalancerSchema {
     static final Key<List<List<AddressRange>>> IDENTITY_PROXIES = Key.of(
             "identity-proxies",
             new ListType<>("networks and presets", ProxyNetworks.TYPE),
-            "Networks of authenticating proxies in front of this load balancer. Headers such as" + " Remote-User and X-Original-URL are accepted only from these proxies. List a proxy only if" + " it removes such headers from client requests; otherwise clients could forge them. Do not" + " list a CDN. These proxies also count as trusted-proxies.");
+            "Networks of authenticating proxies in front of this load balancer. Headers such as"
+                    + " Remote-User and X-Original-URL are accepted only from these proxies. List a proxy only if"
+                    + " it removes such headers from client requests; otherwise clients could forge them. Do not"
+                    + " list a CDN. These proxies also count as trusted-proxies.");
 
     private static final ScalarType<HostPort> STATIC_ADDRESS = new ScalarType<>("host:port", text -> {
         if (text.startsWith(LocalTargetSchema.UNIX + "/")) {
@@ -138,7 +141,11 @@ final class LoadBalancerSchema {
                     Key.of(
                                     "memory",
                                     ScalarTypes.sizeOrAuto(MIN_MEMORY_BYTES, MAX_MEMORY_BYTES),
-                                    "Memory limit for the whole process. The limit is enforced only if" + " the JVM is started with the options that 'scrimp jvm-options lb'" + " prints. 'auto' uses a quarter of the machine's or container's" + " memory (at least 128m, at most 1g). On a machine or container with" + " less than 256m, 'auto' uses half of the memory.")
+                                    "Memory limit for the whole process. The limit is enforced only if"
+                                            + " the JVM is started with the options that 'scrimp jvm-options lb'"
+                                            + " prints. 'auto' uses a quarter of the machine's or container's"
+                                            + " memory (at least 128m, at most 1g). On a machine or container with"
+                                            + " less than 256m, 'auto' uses half of the memory.")
                             .defaultsTo("auto")),
             "Limits on the resources that clients can use.");
 
@@ -154,7 +161,10 @@ final class LoadBalancerSchema {
                     Key.of(
                                     "client-idle",
                                     TimeoutSchema.TIMEOUT,
-                                    "How long a client connection may be idle between requests, or" + " stalled during a request. As an exception, a paused download stays" + " open for up to 'tunnel-idle' while the load balancer has spare" + " capacity.")
+                                    "How long a client connection may be idle between requests, or"
+                                            + " stalled during a request. As an exception, a paused download stays"
+                                            + " open for up to 'tunnel-idle' while the load balancer has spare"
+                                            + " capacity.")
                             .defaultsTo("60s"),
                     Key.of(
                                     "data-rate-grace",

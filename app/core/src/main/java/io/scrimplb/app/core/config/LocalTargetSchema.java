@@ -71,7 +71,8 @@ final class LocalTargetSchema {
     static final Key<List<String>> INDEX = Key.of(
                     "index",
                     new ListType<>("file names", FILE_NAME),
-                    "Index files to try, in order, when a directory is requested. PHP scripts in this" + " list are skipped unless 'php' is set.")
+                    "Index files to try, in order, when a directory is requested. PHP scripts in this"
+                            + " list are skipped unless 'php' is set.")
             .defaultsTo("index.php,index.html");
     static final Key<String> FALLBACK = Key.of(
             "fallback",
@@ -89,7 +90,9 @@ final class LocalTargetSchema {
     static final Key<Boolean> SPA = Key.of(
                     "spa",
                     ScalarTypes.BOOLEAN,
-                    "Serves a single-page application: 'fallback' defaults to /index.html. If the" + " fallback is an HTML page, it is sent with Cache-Control: no-cache. Requests for" + " missing scripts, styles and images get 404 instead of that page.")
+                    "Serves a single-page application: 'fallback' defaults to /index.html. If the"
+                            + " fallback is an HTML page, it is sent with Cache-Control: no-cache. Requests for"
+                            + " missing scripts, styles and images get 404 instead of that page.")
             .defaultsTo("false");
     static final Key<List<String>> NO_SCRIPTS_IN = Key.of(
             "no-scripts-in",
@@ -108,7 +111,10 @@ final class LocalTargetSchema {
     static final Key<List<SiteRules.Internal>> INTERNAL = Key.of(
             "internal",
             new ListType<>("directories", new ScalarType<>("directory", LocalTargetSchema::internal)),
-            "Directories that clients cannot request directly. A file in them is served only when a PHP" + " script names it in the X-Accel-Redirect response header. Each entry is a path within" + " 'dir', such as /private. To map such a path to a directory outside 'dir', write" + " PATH=DIRECTORY.");
+            "Directories that clients cannot request directly. A file in them is served only when a PHP"
+                    + " script names it in the X-Accel-Redirect response header. Each entry is a path within"
+                    + " 'dir', such as /private. To map such a path to a directory outside 'dir', write"
+                    + " PATH=DIRECTORY.");
 
     static final Key<Values> FILES = Key.of(
             "files",
@@ -262,7 +268,9 @@ final class LocalTargetSchema {
                 problems.add(
                         files,
                         PHP,
-                        "is a port, but applications in application-config-dir can reach php-fpm only" + " through a Unix socket; use a socket within allowed-dirs, or move the" + " application to the configuration file");
+                        "is a port, but applications in application-config-dir can reach php-fpm only"
+                                + " through a Unix socket; use a socket within allowed-dirs, or move the"
+                                + " application to the configuration file");
             }
         });
     }

@@ -77,7 +77,8 @@ final class RespondSchema {
                     .checkedBy(values -> values.has(PATH) || values.has(HOST)
                             ? Optional.empty()
                             : Optional.of("is empty; add 'path' or 'host'")),
-            "Rewrites the path or host sent to the application. In the application's redirects and" + " cookies, the original path and host are restored.");
+            "Rewrites the path or host sent to the application. In the application's redirects and"
+                    + " cookies, the original path and host are restored.");
 
     private RespondSchema() {}
 

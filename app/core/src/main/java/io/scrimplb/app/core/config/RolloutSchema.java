@@ -87,7 +87,10 @@ final class RolloutSchema {
                     Key.of(
                                     "prefer",
                                     ScalarTypes.choice("preference", RolloutSettings.Prefer.class),
-                                    "Which version gets the requests when several compatible versions" + " are running. The other versions get only the requests that the" + " preferred version cannot take. Has no effect if 'canary' or" + " 'automatic' is set.")
+                                    "Which version gets the requests when several compatible versions"
+                                            + " are running. The other versions get only the requests that the"
+                                            + " preferred version cannot take. Has no effect if 'canary' or"
+                                            + " 'automatic' is set.")
                             .defaultsTo("none"),
                     Key.of(
                             "canary",
@@ -96,7 +99,9 @@ final class RolloutSchema {
                     Key.of(
                                     "canary-key",
                                     BalanceSchema.HASH_KEY_TYPE,
-                                    "The part of a request that decides which version serves it." + " Requests with the same value get the same version. If a request" + " has no such value, the client's address is used.")
+                                    "The part of a request that decides which version serves it."
+                                            + " Requests with the same value get the same version. If a request"
+                                            + " has no such value, the client's address is used.")
                             .defaultsTo("client"),
                     Key.of(
                             "pin",

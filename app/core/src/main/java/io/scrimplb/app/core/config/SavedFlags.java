@@ -92,7 +92,8 @@ public final class SavedFlags {
             throw problem(
                     file,
                     key,
-                    "would be replaced by --join HOST, so nothing was saved; leave out the flag, or" + " first remove 'provider' and 'provider-config' from the file");
+                    "would be replaced by --join HOST, so nothing was saved; leave out the flag, or"
+                            + " first remove 'provider' and 'provider-config' from the file");
         }
     }
 
@@ -114,7 +115,8 @@ public final class SavedFlags {
                 throw problem(
                         value.origin(),
                         value.path(),
-                        "nothing was saved, because this environment variable would override the value" + " in the file; change the variable, or unset it and try again");
+                        "nothing was saved, because this environment variable would override the value"
+                                + " in the file; change the variable, or unset it and try again");
             }
         }
     }

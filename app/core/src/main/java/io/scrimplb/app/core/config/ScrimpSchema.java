@@ -38,7 +38,9 @@ public final class ScrimpSchema {
     static final Key<InetAddress> BIND_ADDRESS = Key.of(
             "bind-address",
             NetworkTypes.ADDRESS,
-            "Address on which the cluster port listens. Default: all addresses. If the cluster has no" + " secret, public addresses are not allowed, so the default (and 0.0.0.0) means the machine's" + " first private address, or loopback if it has none.");
+            "Address on which the cluster port listens. Default: all addresses. If the cluster has no"
+                    + " secret, public addresses are not allowed, so the default (and 0.0.0.0) means the machine's"
+                    + " first private address, or loopback if it has none.");
     static final Key<Integer> PORT = Key.of(
             "port",
             NetworkTypes.BIND_PORT,
@@ -71,12 +73,15 @@ public final class ScrimpSchema {
     static final Key<JoinToken> JOIN_TOKEN = Key.of(
                     "join-token",
                     SecretChecks.JOIN_TOKEN,
-                    "Lets a backend join without the secret, and limits the domains, ports and addresses" + " that its applications can use. Create a token with 'scrimp token create'.")
+                    "Lets a backend join without the secret, and limits the domains, ports and addresses"
+                            + " that its applications can use. Create a token with 'scrimp token create'.")
             .masked();
     static final Key<Invitation> INVITATION = Key.of(
                     "invitation",
                     SecretChecks.INVITATION,
-                    "Invitation printed by 'scrimp invite'. Setting this key is equivalent to using" + " --join. The invitation is used on the first start and can be left in the file" + " afterwards. With an invitation, you need neither cluster-secret nor join-token.")
+                    "Invitation printed by 'scrimp invite'. Setting this key is equivalent to using"
+                            + " --join. The invitation is used on the first start and can be left in the file"
+                            + " afterwards. With an invitation, you need neither cluster-secret nor join-token.")
             .masked();
     static final Key<InetAddress> ADVERTISE_ADDRESS = Key.of(
             "advertise-address",
@@ -100,7 +105,10 @@ public final class ScrimpSchema {
     public static final Key<String> RESOLVER = Key.of(
                     "resolver",
                     NetworkTypes.RESOLVER,
-                    "How this member determines its own address. A load balancer stores this address in" + " the 'provider', where other members look it up. If a member listens on all" + " addresses, this address is also its default advertise-address. 'auto' uses the" + " source address of the default route.")
+                    "How this member determines its own address. A load balancer stores this address in"
+                            + " the 'provider', where other members look it up. If a member listens on all"
+                            + " addresses, this address is also its default advertise-address. 'auto' uses the"
+                            + " source address of the default route.")
             .defaultsTo("auto");
     static final Key<Optional<HostPort>> ADMIN_ADDRESS = Key.of(
             "admin-address",
@@ -136,7 +144,10 @@ public final class ScrimpSchema {
             Key.of(
                     "allowed-dirs",
                     new ListType<>("directories", LocalTargetSchema.DIRECTORY),
-                    "Directories that applications defined in application-config-dir may use for files" + " and Unix sockets. With 'follow-links: true', symbolic links may also point into" + " these directories. Default: /srv, /var/www and /run/php if Scrimp LB was installed" + " from the Debian package or the archive, otherwise none."));
+                    "Directories that applications defined in application-config-dir may use for files"
+                            + " and Unix sockets. With 'follow-links: true', symbolic links may also point into"
+                            + " these directories. Default: /srv, /var/www and /run/php if Scrimp LB was installed"
+                            + " from the Debian package or the archive, otherwise none."));
     static final Key<List<Values>> APPLICATIONS = Key.of(
             "applications",
             new ListType<>("applications", ApplicationSchema.APPLICATION),
@@ -144,7 +155,10 @@ public final class ScrimpSchema {
     static final Key<Boolean> ONLY_CONTAINERS = Key.of(
                     "only-containers",
                     ScalarTypes.BOOLEAN,
-                    "Makes a backend ignore the keys 'application-config-dir' and 'applications'. Set it" + " if a load balancer on the same machine already serves those applications. The" + " backend still announces its containers and the applications given to it with --app" + " or 'scrimp add'. Load balancers ignore this key.")
+                    "Makes a backend ignore the keys 'application-config-dir' and 'applications'. Set it"
+                            + " if a load balancer on the same machine already serves those applications. The"
+                            + " backend still announces its containers and the applications given to it with --app"
+                            + " or 'scrimp add'. Load balancers ignore this key.")
             .defaultsTo("false");
     static final Key<Duration> BACKEND_DRAIN = Key.of(
                     "drain",
@@ -156,7 +170,13 @@ public final class ScrimpSchema {
     static final Key<TunnelMode> TUNNEL = Key.of(
             "tunnel",
             ScalarTypes.choice("mode", TunnelMode.class),
-            "Whether requests reach this backend through encrypted connections that it opens to the load" + " balancers. 'on' always uses these tunnels. 'auto' uses them unless the load balancer can" + " reach the backend over a private network. Requires cluster-secret or join-token. The" + " default is 'auto' for a backend with a join-token, and for a load balancer's own" + " applications. A backend with a cluster-secret also defaults to 'auto' if it joins only a" + " load balancer on the same machine and sets neither bind-address nor advertise-address." + " Otherwise the default is 'off'.");
+            "Whether requests reach this backend through encrypted connections that it opens to the load"
+                    + " balancers. 'on' always uses these tunnels. 'auto' uses them unless the load balancer can"
+                    + " reach the backend over a private network. Requires cluster-secret or join-token. The"
+                    + " default is 'auto' for a backend with a join-token, and for a load balancer's own"
+                    + " applications. A backend with a cluster-secret also defaults to 'auto' if it joins only a"
+                    + " load balancer on the same machine and sets neither bind-address nor advertise-address."
+                    + " Otherwise the default is 'off'.");
     static final Key<Values> BACKEND_CONFIG = Key.of(
             "backend-config",
             backendWith(List.of()),

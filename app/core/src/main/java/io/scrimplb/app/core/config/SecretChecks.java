@@ -74,7 +74,9 @@ public final class SecretChecks {
                     .ifPresent(backend -> problems.add(
                             backend,
                             ScrimpSchema.TUNNEL,
-                            "needs cluster-secret or join-token, because otherwise anyone could pose as" + " a load balancer and reach this machine through the tunnel; 'scrimp secret'" + " prints a secret for all members"));
+                            "needs cluster-secret or join-token, because otherwise anyone could pose as"
+                                    + " a load balancer and reach this machine through the tunnel; 'scrimp secret'"
+                                    + " prints a secret for all members"));
         }
         if (!root.has(ScrimpSchema.JOIN_TOKEN) || role.isEmpty()) {
             return;

@@ -111,14 +111,16 @@ final class SettingsSchema {
                     Key.of(
                                     "down",
                                     ScalarTypes.integer(1, 100),
-                                    "Number of failed checks in a row that make an endpoint unhealthy. A" + " refused connection makes the endpoint unhealthy at once.")
+                                    "Number of failed checks in a row that make an endpoint unhealthy. A"
+                                            + " refused connection makes the endpoint unhealthy at once.")
                             .defaultsTo("3")),
             "Periodic health checks of every endpoint. An empty object {} tests the connection every 5"
                     + " seconds. Not available for protocol udp.");
     static final Key<Integer> MAX_EJECTED = Key.of(
                     "max-ejected",
                     ScalarTypes.PERCENT,
-                    "Maximum share of an application's endpoints that can be ejected (temporarily taken" + " out of service) after failed requests. 0% disables ejection.")
+                    "Maximum share of an application's endpoints that can be ejected (temporarily taken"
+                            + " out of service) after failed requests. 0% disables ejection.")
             .defaultsTo("50%");
     static final Key<Optional<Duration>> RETRY_TIMEOUT = Key.of(
             "retry-timeout",
@@ -128,16 +130,24 @@ final class SettingsSchema {
                             ? Optional.empty()
                             : Optional.of(ScalarTypes.duration(Duration.ofMillis(100), HOUR)
                                     .parse(text))),
-            "How long to wait for a response before retrying on another endpoint. Applies only to" + " repeatable requests such as GET, PUT and DELETE. A retried request might be processed by" + " both endpoints. Off by default.");
+            "How long to wait for a response before retrying on another endpoint. Applies only to"
+                    + " repeatable requests such as GET, PUT and DELETE. A retried request might be processed by"
+                    + " both endpoints. Off by default.");
     static final Key<Boolean> ALWAYS_REUSE = Key.of(
                     "always-reuse",
                     ScalarTypes.BOOLEAN,
-                    "If false, every request that cannot be retried (such as a POST) gets a new" + " connection to the application. On a reused connection, such a request would fail" + " if the application closed the connection at that moment, for example while" + " stopping. Applies only to the protocol 'http'. The setting is false for containers.")
+                    "If false, every request that cannot be retried (such as a POST) gets a new"
+                            + " connection to the application. On a reused connection, such a request would fail"
+                            + " if the application closed the connection at that moment, for example while"
+                            + " stopping. Applies only to the protocol 'http'. The setting is false for containers.")
             .defaultsTo("true");
     static final Key<Boolean> REUSE_CONNECTIONS = Key.of(
                     "reuse-connections",
                     ScalarTypes.BOOLEAN,
-                    "If false, each HTTP/1.1 connection to the application serves one request. This is" + " slower, but leftover data cannot end up in another client's request or response." + " Use it if the application sends more than its Content-Length, or does not read" + " request bodies. NTLM logins fail if this key is false.")
+                    "If false, each HTTP/1.1 connection to the application serves one request. This is"
+                            + " slower, but leftover data cannot end up in another client's request or response."
+                            + " Use it if the application sends more than its Content-Length, or does not read"
+                            + " request bodies. NTLM logins fail if this key is false.")
             .defaultsTo("true");
     static final Key<Duration> SLOW_START = Key.of(
                     "slow-start",

@@ -45,7 +45,9 @@ public final class TimeLimitedReader {
      */
     public <T> T read(Callable<T> reading) throws IOException {
         if (!threads.tryAcquire()) {
-            throw new IOException("too many other file reads are blocked; look for configured files that are pipes or on an" + " unreachable network drive, remove them, and restart Scrimp LB");
+            throw new IOException(
+                    "too many other file reads are blocked; look for configured files that are pipes or on an"
+                            + " unreachable network drive, remove them, and restart Scrimp LB");
         }
         Future<T> task;
         try {

@@ -31,12 +31,17 @@ final class TimeoutSchema {
     static final Key<Duration> TUNNEL_IDLE = Key.of(
                     "tunnel-idle",
                     LONG_TIMEOUT,
-                    "Idle timeout for WebSocket and TCP connections. It also limits how long an" + " application can pause within a response, and how long a client can [pause a" + " download](../how-to/applications.md#paused-downloads). For a UDP application, this" + " is the idle time of a [flow](../how-to/udp.md#flows).")
+                    "Idle timeout for WebSocket and TCP connections. It also limits how long an"
+                            + " application can pause within a response, and how long a client can [pause a"
+                            + " download](../how-to/applications.md#paused-downloads). For a UDP application, this"
+                            + " is the idle time of a [flow](../how-to/udp.md#flows).")
             .defaultsTo("1h");
     static final Key<Duration> TENANT_MAXIMUM = Key.of(
                     "tenant-maximum",
                     LONG_TIMEOUT,
-                    "Longest timeout that a tenant (a backend with a restricted join token) can set for" + " its application. A tenant can always set a timeout up to the load balancer's own" + " value, even if that exceeds this limit.")
+                    "Longest timeout that a tenant (a backend with a restricted join token) can set for"
+                            + " its application. A tenant can always set a timeout up to the load balancer's own"
+                            + " value, even if that exceeds this limit.")
             .defaultsTo("10m");
 
     static final Key<Duration> OWN_FIRST_BYTE = FIRST_BYTE.inherited();

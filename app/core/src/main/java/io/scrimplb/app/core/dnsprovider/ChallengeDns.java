@@ -213,7 +213,9 @@ public final class ChallengeDns {
                                     ? "delegate that name to the load balancers on which dns.address is set"
                                     : "check that acme.dns names the provider of the zone " + record.zone()));
         }
-        log.warn("the TXT record {} cannot be checked from this machine; asking the CA to validate it anyway", record.name());
+        log.warn(
+                "the TXT record {} cannot be checked from this machine; asking the CA to validate it anyway",
+                record.name());
     }
 
     private boolean hasPassed(Duration limit, long startNanos) {

@@ -131,7 +131,10 @@ public final class AdminAddress implements Feature {
             log.info("the admin address requires the token stored in {}", own.tokenFile());
             return Optional.of(token);
         } catch (IOException e) {
-            log.warn("the generated admin token cannot be saved ({}), so nobody can look it up to use the admin" + " address; set admin-token yourself", IoErrorText.text(e));
+            log.warn(
+                    "the generated admin token cannot be saved ({}), so nobody can look it up to use the admin"
+                            + " address; set admin-token yourself",
+                    IoErrorText.text(e));
             return Optional.of(fresh.get());
         }
     }

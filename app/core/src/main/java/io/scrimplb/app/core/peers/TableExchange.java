@@ -478,7 +478,10 @@ final class TableExchange<V> {
                     && definition.codec().encoder().apply(batch).length() > definition.maxEntryChars();
             if (tooLong && !reportedLongEntry) {
                 reportedLongEntry = true;
-                log.warn("an entry of the shared data '{}' is too long to be sent, so the other load balancers" + " will not have it", definition.name());
+                log.warn(
+                        "an entry of the shared data '{}' is too long to be sent, so the other load balancers"
+                                + " will not have it",
+                        definition.name());
             }
             return new Page<>(coversRange ? request.last() : lastKey(batch), tooLong ? List.of() : batch);
         });

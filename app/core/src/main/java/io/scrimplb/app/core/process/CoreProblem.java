@@ -12,12 +12,14 @@ public enum CoreProblem implements ProblemCode {
     CONFIGURATION_INVALID(error(
             "configuration file",
             "The configuration file on {machine} is not in force",
-            "{errors}. The process keeps its previous configuration, but cannot be restarted until the" + " file is corrected.",
+            "{errors}. The process keeps its previous configuration, but cannot be restarted until the"
+                    + " file is corrected.",
             "Correct the file and run 'scrimp reload'.")),
     CONFIGURATION_NOT_RELOADED(error(
             "configuration file",
             "The configuration file on {machine} is not in force",
-            "The last reload failed. The file is valid again, but the process still uses its previous" + " configuration.",
+            "The last reload failed. The file is valid again, but the process still uses its previous"
+                    + " configuration.",
             "Run 'scrimp reload'.")),
     CONFIGURATION_PARTLY_IGNORED(warning(
             "configuration file",
@@ -104,7 +106,8 @@ public enum CoreProblem implements ProblemCode {
     JOIN_TOKEN_EXPIRING(warning(
             "credential",
             "{machine} may be unable to rejoin after a restart",
-            "Its join-token is valid only until {time}, and the machine cannot save the credential that" + " would let it rejoin after that time.",
+            "Its join-token is valid only until {time}, and the machine cannot save the credential that"
+                    + " would let it rejoin after that time.",
             "Give the machine a writable state directory, or a new token from 'scrimp token create'.")),
     JOIN_TOKEN_EXPIRED(error(
                     "credential",
@@ -124,7 +127,8 @@ public enum CoreProblem implements ProblemCode {
                     "credential",
                     "The token {token} expires soon",
                     "It expires at {time}.",
-                    "Replace it with a new token from 'scrimp token create', and then revoke the old" + " token with 'scrimp revoke {name}'.")
+                    "Replace it with a new token from 'scrimp token create', and then revoke the old"
+                            + " token with 'scrimp revoke {name}'.")
             .withCondition(Problem.EXPIRY)),
     /**
      * Replaces {@code BACKEND_GONE} for a backend that was installed together with a load balancer. The Linux package
@@ -157,7 +161,8 @@ public enum CoreProblem implements ProblemCode {
     BACKEND_LINK_BROKEN(warning(
             "link",
             "A link of {machine} is broken",
-            "The link between {member} and {other} is broken. Another member relays their cluster" + " messages, but client requests cannot pass between the two.",
+            "The link between {member} and {other} is broken. Another member relays their cluster"
+                    + " messages, but client requests cannot pass between the two.",
             "Check the firewalls and routes between these addresses, in both directions.")),
     SEED_SOURCE_FAILED(warning("cluster", "{machine} cannot read its seeds", "{diagnosis}", "{advice}")),
     SEED_UNREACHABLE(warning("cluster", "{machine} cannot reach its cluster", "{diagnosis}", "{advice}")),

@@ -206,7 +206,8 @@ public final class LoadBalancer implements RunningRole {
         if (proxy.members().hasSleepingApplication()) {
             proxy.handover().leaveNewConnections(ClientGate.LONGEST);
             log.info(
-                    "new connections wait up to {} s for the new load balancer process, because only" + " that process can wake the applications that 'sleep-after' has stopped",
+                    "new connections wait up to {} s for the new load balancer process, because only"
+                            + " that process can wake the applications that 'sleep-after' has stopped",
                     ClientGate.LONGEST.toSeconds());
         }
     }

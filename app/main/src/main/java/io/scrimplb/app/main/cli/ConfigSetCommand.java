@@ -136,7 +136,9 @@ record ConfigSetCommand(CommandContext context) {
             if (backend.applications().stream().map(ApplicationDefinition::name).anyMatch(name::equals)) {
                 throw new CommandFailure(
                         ExitCode.CONFIGURATION,
-                        name + " is defined both by --app and in backend-config.applications; copy the flag's" + " target and domains into that entry of the configuration file, and leave out" + " the flag");
+                        name + " is defined both by --app and in backend-config.applications; copy the flag's"
+                                + " target and domains into that entry of the configuration file, and leave out"
+                                + " the flag");
             }
             ApplicationFile file = directories.create(flag, JsonNodeFactory.instance.objectNode());
             Files.createDirectories(file.directory().path());

@@ -164,7 +164,9 @@ record MemberCommands(CommandContext context) {
         if (tokens > 0) {
             out.println("Tokens and invitations that stay valid: " + tokens + "; 'scrimp token list' shows them.");
         }
-        out.println("If the old secret has leaked, revoke any member or token that you do not recognize, and start" + " offline members so that they get the new secret. A backend that is not listed above and has" + " only the old secret needs an invitation to rejoin.");
+        out.println("If the old secret has leaked, revoke any member or token that you do not recognize, and start"
+                + " offline members so that they get the new secret. A backend that is not listed above and has"
+                + " only the old secret needs an invitation to rejoin.");
         return late.isEmpty() ? ExitCode.OK : ExitCode.FAILURE;
     }
 

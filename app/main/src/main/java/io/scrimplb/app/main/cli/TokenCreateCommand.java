@@ -112,7 +112,9 @@ final class TokenCreateCommand {
                         spec,
                         "--ports",
                         "PORT[,...]",
-                        "Listen ports that the token may use, such as 443,8000-8999. The token can also" + " serve TCP and UDP applications on the ports that you list. Default: all ports" + " that the load balancer allows",
+                        "Listen ports that the token may use, such as 443,8000-8999. The token can also"
+                                + " serve TCP and UDP applications on the ports that you list. Default: all ports"
+                                + " that the load balancer allows",
                         TokenFlags::ports));
         limits.put(
                 "addresses",
@@ -242,7 +244,9 @@ final class TokenCreateCommand {
             context.err()
                     .println("Warning: without --domains, "
                             + (claims.isOperator()
-                                    ? "and without --ports, a backend with this token counts as one of" + " your own machines: it can serve any of your applications, and gets" + " the settings that you saved for them."
+                                    ? "and without --ports, a backend with this token counts as one of"
+                                            + " your own machines: it can serve any of your applications, and gets"
+                                            + " the settings that you saved for them."
                                     : "the token can claim any domain that is still free on the allowed ports.")
                             + " If the token is for someone else, use --domains.");
         }

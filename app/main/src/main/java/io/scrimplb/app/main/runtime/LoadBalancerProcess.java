@@ -141,7 +141,8 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
             Optional<RunningProcess> found = RunningProcess.find(state, SavedStates.DIRECTORY, Version.current());
             if (found.isEmpty()) {
                 log.info(
-                        "no process is using the state directory {}, so there is no load balancer to" + " replace; starting normally",
+                        "no process is using the state directory {}, so there is no load balancer to"
+                                + " replace; starting normally",
                         state.path());
             }
             return found;
@@ -243,12 +244,17 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
         // Check that the new process has joined the cluster. Having applications proves nothing, because they may come
         // from the configuration or from saved state.
         if (!hasFoundCluster(next, before)) {
-            throw failure("the new process finds no other cluster member, while the running process has " + before.otherMembers() + "; check cluster-secret, cluster-name and the addresses to join. If the new version uses a" + " different cluster protocol, upgrade and restart all load balancers and backends together." + " To leave the cluster on purpose, restart the load balancer instead of replacing it");
+            throw failure("the new process finds no other cluster member, while the running process has "
+                    + before.otherMembers()
+                    + "; check cluster-secret, cluster-name and the addresses to join. If the new version uses a"
+                    + " different cluster protocol, upgrade and restart all load balancers and backends together."
+                    + " To leave the cluster on purpose, restart the load balancer instead of replacing it");
         }
         int applications = before.applications();
         int served = next.status().registry().served();
         if (served == 0 && applications > 0) {
-            throw failure("the new process has no applications, while the running process serves " + applications + "; if the load balancer is meant to have no applications, restart it instead of replacing it");
+            throw failure("the new process has no applications, while the running process serves " + applications
+                    + "; if the load balancer is meant to have no applications, restart it instead of replacing it");
         }
         if (served < applications) {
             log.warn("serving {} applications; the previous process served {}", served, applications);
@@ -365,7 +371,10 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
                 fault = e.toString();
             }
             if (!fault.equals(logged)) {
-                log.warn("cannot resume normal operation after the failed replacement ({}); serving clients with" + " the last known routes, and trying again", fault);
+                log.warn(
+                        "cannot resume normal operation after the failed replacement ({}); serving clients with"
+                                + " the last known routes, and trying again",
+                        fault);
                 logged = fault;
             }
             LockSupport.parkNanos(RESUME_RETRY.after(attempt).toNanos());
@@ -408,7 +417,10 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
         try {
             return datagrams.copy(state);
         } catch (IOException e) {
-            log.warn("UDP flows cannot be handed over to the new process ({}); each client's next datagram starts" + " a new flow", IoErrorText.text(e));
+            log.warn(
+                    "UDP flows cannot be handed over to the new process ({}); each client's next datagram starts"
+                            + " a new flow",
+                    IoErrorText.text(e));
             return DatagramHandover.NONE;
         }
     }

@@ -216,7 +216,8 @@ class SecretsTest {
 
         assertThat(backend().with("SCRIMP_JOIN_TOKEN", over).load().warnings())
                 .containsExactly(
-                        "join-token expired at 2026-01-02T03:04:05Z according to this machine's clock; unless that clock is wrong," + " create a new token with 'scrimp token create' on a load balancer");
+                        "join-token expired at 2026-01-02T03:04:05Z according to this machine's clock; unless that clock is wrong,"
+                                + " create a new token with 'scrimp token create' on a load balancer");
         assertThat(backend().with("SCRIMP_JOIN_TOKEN", TOKEN.reveal()).load().warnings())
                 .isEmpty();
     }

@@ -260,7 +260,10 @@ public final class HandoverServer implements AutoCloseable {
                 DescriptorSocket.send(receiver(name), datagrams.descriptors(), DescriptorSocket.PASSING);
             }
         } catch (IOException e) {
-            log.warn("UDP flows cannot be handed over to the new process ({}); each client's next datagram starts" + " a new flow", IoErrorText.text(e));
+            log.warn(
+                    "UDP flows cannot be handed over to the new process ({}); each client's next datagram starts"
+                            + " a new flow",
+                    IoErrorText.text(e));
         }
     }
 

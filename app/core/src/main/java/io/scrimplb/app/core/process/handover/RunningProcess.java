@@ -98,7 +98,10 @@ public final class RunningProcess implements AutoCloseable {
                 if (System.nanoTime() - deadline >= 0) {
                     throw new HandoverException(
                             Kind.REFUSED,
-                            "another process is using the state directory " + state.path() + " but does not accept replacement requests at " + socket + ". That process runs an older version or belongs to another user; restart it" + " instead of replacing it");
+                            "another process is using the state directory " + state.path()
+                                    + " but does not accept replacement requests at " + socket
+                                    + ". That process runs an older version or belongs to another user; restart it"
+                                    + " instead of replacing it");
                 }
             }
             LockSupport.parkNanos(SEARCH_PAUSE_NANOS);
@@ -198,7 +201,10 @@ public final class RunningProcess implements AutoCloseable {
                 return;
             }
             if (now - start >= limit.toNanos()) {
-                log.warn("stopped waiting after {} s for applications to finish deploying or starting; the load" + " balancer is replaced now, so requests that are waiting for them might fail", limit.toSeconds());
+                log.warn(
+                        "stopped waiting after {} s for applications to finish deploying or starting; the load"
+                                + " balancer is replaced now, so requests that are waiting for them might fail",
+                        limit.toSeconds());
                 return;
             }
             if (!held.isEmpty()) {
@@ -289,7 +295,10 @@ public final class RunningProcess implements AutoCloseable {
             if (!sent) {
                 throw new HandoverException(Kind.SILENT, IoErrorText.text(e));
             }
-            log.warn("UDP flows were not handed over by the old process ({}); each client's next datagram starts" + " a new flow", IoErrorText.text(e));
+            log.warn(
+                    "UDP flows were not handed over by the old process ({}); each client's next datagram starts"
+                            + " a new flow",
+                    IoErrorText.text(e));
         } catch (HandoverException e) {
             if (e.kind() == Kind.REFUSED) {
                 throw e;
@@ -297,7 +306,10 @@ public final class RunningProcess implements AutoCloseable {
             // Finish the handover even though the old process has died or hung. This process is already serving the
             // clients.
             silent = e.kind() == Kind.SILENT;
-            log.warn("the replaced process did not confirm the end of the handover ({}); this process is serving" + " the clients anyway", e.getMessage());
+            log.warn(
+                    "the replaced process did not confirm the end of the handover ({}); this process is serving"
+                            + " the clients anyway",
+                    e.getMessage());
         }
         return DatagramHandover.NONE;
     }

@@ -87,7 +87,9 @@ public final class SavedStates implements AutoCloseable {
             directory.hold();
         } catch (IOException e) {
             log.info(
-                    "cannot save state in {}: {}. A restart will lose the progress of roll-outs and the" + " applications announced through the API. After a restart, clients will also have to" + " wait until the backends reconnect",
+                    "cannot save state in {}: {}. A restart will lose the progress of roll-outs and the"
+                            + " applications announced through the API. After a restart, clients will also have to"
+                            + " wait until the backends reconnect",
                     directory.path(),
                     IoErrorText.text(e));
             files.forEach(SavedState::unavailable);

@@ -195,8 +195,10 @@ final class EnrollmentService {
                                         .filter(one -> one.kind() == Kind.TOKEN_MACHINE)
                                         .count()
                                 >= MAX_TOKEN_MACHINES)) {
-            throw new RefusedException(
-                    "too many machines have recently joined with tokens (one token allows at most " + MAX_MACHINES_OF_TOKEN + "), so this machine was not registered and cannot rejoin after its token expires;" + " give it a new token");
+            throw new RefusedException("too many machines have recently joined with tokens (one token allows at most "
+                    + MAX_MACHINES_OF_TOKEN
+                    + "), so this machine was not registered and cannot rejoin after its token expires;"
+                    + " give it a new token");
         }
     }
 

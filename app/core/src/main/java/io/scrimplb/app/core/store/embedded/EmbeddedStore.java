@@ -154,7 +154,9 @@ public final class EmbeddedStore implements ConfigStore {
             document.conflicts().stream()
                     .filter(conflict -> !known.contains(conflict.id()))
                     .forEach(conflict -> LOG.warn(
-                            "conflict: the change to {} by {} at {} is overridden by a later change to" + " the same key. The later change applies until you choose one of the two in" + " the console or through the API",
+                            "conflict: the change to {} by {} at {} is overridden by a later change to"
+                                    + " the same key. The later change applies until you choose one of the two in"
+                                    + " the console or through the API",
                             key,
                             conflict.author(),
                             conflict.time()));
