@@ -75,7 +75,7 @@ final class BackendApplications implements BackendCore.Applications, Announcer.A
         if (announcement().applications().isEmpty()
                 && DockerConfig.of(config, Role.BACKEND).isEmpty()) {
             log.warn(
-                    "nothing to announce yet: add an application with 'scrimp add' or --app NAME=PORT. You can also define one under 'applications', or in a file in application-config-dir");
+                    "nothing to announce yet, because this machine has no applications; add one with" + " 'scrimp add' or --app NAME=PORT. You can also define one under 'applications', or in" + " a file in application-config-dir");
         }
     }
 

@@ -87,9 +87,9 @@ class TreeNetworkIT {
         Figures.tell("a service's file at the leaf to its first answer at the root", announced);
         assertThat(announced).isLessThan(Waiting.BEFORE_A_REPETITION);
 
-        assertThat(leaf.awaitLog("would create a loop"))
+        assertThat(leaf.awaitLog("would travel between load balancers in a loop"))
                 .contains("Remove the 'parents' setting from one of these load balancers");
-        root.awaitLog("would create a loop");
+        root.awaitLog("would travel between load balancers in a loop");
         Waiting.until("the leaf has only its own endpoint", () -> endpoints(4, "shop") == 1);
 
         aStrangerIsRefusedAndNamed(middle);

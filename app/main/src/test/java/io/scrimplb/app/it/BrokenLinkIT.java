@@ -78,7 +78,7 @@ class BrokenLinkIT {
         Waiting.until(
                 "lb1 is not ready",
                 () -> fabric.output("lb1", "curl", "-s", "-m", "10", "http://127.0.0.1:9494/readyz")
-                        .contains("the links to all backends are broken"));
+                        .contains("no backend can be reached directly from this load balancer"));
 
         assertHealsSoon("lb1", "web");
         Waiting.until("lb1 serves", () -> answer("lb1").equals("a"));

@@ -107,7 +107,7 @@ class ImageLabelsIT {
                 "it is refused or served",
                 () -> problems().contains("blog")
                         || !balancer.admin().endpoints("blog").isEmpty());
-        assertThat(problems()).contains("its image cannot be inspected", "Allow /images");
+        assertThat(problems()).contains("its image cannot be inspected", "allow requests for /images");
         assertThat(balancer.admin().endpoints("blog")).isEmpty();
 
         engine.failing().clear();

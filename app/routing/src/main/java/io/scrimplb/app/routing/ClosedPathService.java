@@ -126,7 +126,7 @@ public final class ClosedPathService implements Feature, TableStorage<ClosedPath
         this.worker = worker;
         this.file = files.file(
                 "closed-paths.jsonl",
-                "after a restart, protected paths may become accessible if their application is gone");
+                "after a restart, another application might serve the paths of a missing protected" + " application, without its access restrictions");
         this.table = new ReplicatedTable<>(DEFINITION, this, peers, roster, worker);
     }
 
@@ -137,7 +137,7 @@ public final class ClosedPathService implements Feature, TableStorage<ClosedPath
         saved = registry.closedPaths();
         publish();
         registry.onClosedPathsChanged(this::publishSoon);
-        table.open(context, "waiting for the other load balancers to send their lists of blocked paths");
+        table.open(context, "waiting for the other load balancers to send their lists of protected paths");
     }
 
     /**

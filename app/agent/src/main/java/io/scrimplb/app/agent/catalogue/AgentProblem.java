@@ -41,8 +41,7 @@ public enum AgentProblem implements ProblemCode {
     APPLICATION_PORT_RESERVED(error(
             "definitions",
             "An application on {machine} is not served",
-            "{application} is skipped, because Scrimp itself already uses port {port} to serve a"
-                    + " directory or socket.",
+            "{application} is skipped, because its application-port is {port}, which Scrimp" + " already uses internally to serve a directory or socket.",
             "Correct its application-port.")),
     APPLICATION_HOST_UNKNOWN(error(
             "definitions",
@@ -69,14 +68,12 @@ public enum AgentProblem implements ProblemCode {
     ENGINE_UNREACHABLE(error(
             "docker",
             "{machine} cannot reach its container engine",
-            "The engine at {socket} does not respond ({error}). Known containers keep their last known"
-                    + " state, and new ones are not detected.",
+            "The engine at {socket} does not respond ({error}). Until it does, Scrimp LB keeps" + " using its last list of containers and does not notice when one starts or stops.",
             "Start the engine, or correct DOCKER_HOST or docker.socket in the configuration.")),
     ENGINE_ACCESS_DENIED(error(
             "docker",
             "{machine} cannot reach its container engine",
-            "The engine at {socket} refuses access ({error}). Known containers keep their last known state,"
-                    + " and new ones are not detected.",
+            "The engine at {socket} refuses access ({error}). Until access is granted, Scrimp LB" + " keeps using its last list of containers and does not notice when one starts or stops.",
             "Add the user {user} to the group of that socket (in a container, use --group-add), and restart"
                     + " Scrimp LB.")),
     CONTAINER_NOT_INSPECTED(error(
@@ -104,7 +101,7 @@ public enum AgentProblem implements ProblemCode {
     CONTAINER_UNREACHABLE(error(
             "docker",
             "A container on {machine} is not served",
-            "Scrimp LB has no route to the container {container} of {application}.",
+            "Scrimp LB has no network route to the container {container} of {application}.",
             "Publish its port (-p 127.0.0.1::{port}), or run Scrimp LB in a container on the same network.")),
     CONTAINER_PORT_CLOSED(error(
             "docker",
@@ -125,36 +122,30 @@ public enum AgentProblem implements ProblemCode {
     CONTAINER_CONFLICT(error(
             "docker",
             "A container on {machine} was refused",
-            "The container {container} is not served: the application {application} belongs to {owner}, which"
-                    + " has different {settings}.",
+            "The container {container} is not served: the application {application} is already" + " defined by {owner}, which has different {settings}.",
             "Give both containers the same labels, give this container another scrimp.name, or remove the"
                     + " other container.")),
     CONTAINER_OUTDATED(error(
             "docker",
             "A container on {machine} was refused",
-            "The container {container} is not served: the application {application} belongs to {owner}, which"
-                    + " has different {settings}.",
+            "The container {container} is not served: the application {application} is already" + " defined by {owner}, which has different {settings}.",
             "Give both containers the same labels, or give this container another scrimp.name. To replace the other"
                     + " container, remove it and then recreate this one.")),
     IMAGE_NOT_INSPECTED(error(
             "docker",
             "A container on {machine} was refused",
-            "The container {container} is not served: its image cannot be inspected ({error}). Labels inherited from"
-                    + " an image are not trusted, and Scrimp LB cannot tell which labels are inherited.",
-            "Allow /images in the socket proxy. If you trust all your images, you can set docker.trust-images"
-                    + " to true instead.")),
+            "The container {container} is not served: its image cannot be inspected ({error})." + " Scrimp LB trusts only labels set on the container itself, and needs the image's" + " labels to tell which those are.",
+            "If you use a socket proxy, allow requests for /images there. If you trust all your" + " images, you can set docker.trust-images to true instead.")),
     IMAGE_LABELS_IGNORED(error(
             "docker",
             "A container on {machine} was refused",
-            "The container {container} is not served: its settings are inherited from its image, and images are not"
-                    + " trusted. A label or variable counts as inherited if the image has the same value.",
+            "The container {container} is not served: its settings are inherited from its image," + " and Scrimp LB trusts only settings made on the container itself. A label or variable" + " that repeats the image's value also counts as inherited.",
             "Give the container labels of its own, or set scrimp.enable=false. If you trust all your"
                     + " images, you can set docker.trust-images to true instead.")),
     IMAGE_PROTECTION_IGNORED(error(
             "docker",
             "A container on {machine} was refused",
-            "The container {container} is not served: labels or variables inherited from its image may restrict access."
-                    + " Images are not trusted, so these restrictions would not be applied.",
+            "The container {container} is not served: it inherits labels or variables from its" + " image that look like access restrictions. Scrimp LB ignores inherited settings, so" + " serving the container could leave it unprotected.",
             "Override the image's labels and variables with different values on the container. If you"
                     + " trust all your images, you can set docker.trust-images to true instead.")),
     SLEEP_SETTINGS_DIFFER(error(

@@ -239,10 +239,10 @@ public record ApplicationCommands(CommandContext context) {
                 "",
                 "Example:  scrimp remove wiki",
                 "",
-                "Requests in flight finish, and the application at / takes over the paths. You",
-                "must confirm if the paths would lose a password or other protection as a result.",
-                "If a protected application disappears in any other way, its paths stay closed",
-                "until you run this command on a load balancer or on one of its owner's backends.");
+                "Requests in flight finish. New ones go to the application at /, if there is one.",
+                "You must confirm if this leaves a path without its password or other protection.",
+                "If a protected application disappears in another way, its paths are closed (503)",
+                "until you run this command on a load balancer or on a backend of the same owner.");
         BooleanSupplier yes = CommandSpecs.flag(spec, YES, "-y", "--yes");
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
         PositionalParamSpec named = argument(spec, "NAME", "The application");
@@ -339,8 +339,7 @@ public record ApplicationCommands(CommandContext context) {
         try {
             return process.send(method, target, body, ANSWER);
         } catch (IOException e) {
-            throw new CommandFailure(process.address() + " does not respond (" + IoErrorText.text(e)
-                    + "); 'scrimp status' shows whether anything has changed");
+            throw new CommandFailure(process.address() + " does not respond (" + IoErrorText.text(e) + "); 'scrimp status' shows whether the command took effect");
         }
     }
 

@@ -166,7 +166,7 @@ public record DefinitionCommands(CommandContext context) {
             case LOCAL -> "change it there, and run: scrimp reload";
             case DOCUMENT -> "change it in the console, or through the API";
             case MACHINE -> "run this command there";
-            case LEASE -> "change it with the program that renews the lease";
+            case LEASE -> "change it in the program that announces it through the API";
         };
         return new CommandFailure(QuotedText.printable(name + " is defined in " + places(definition) + "; " + advice));
     }

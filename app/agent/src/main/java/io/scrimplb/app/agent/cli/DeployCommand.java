@@ -147,7 +147,7 @@ public record DeployCommand(CommandContext context) {
             int code = new DeploySession(context, process, resource, reply.json()).follow(program);
             if (code == ExitCode.OK && body.has("to") && !body.has("canary")) {
                 context.hint(
-                        "This target overrides the one in the application's definition until you edit that definition. A restart does not undo the deploy.");
+                        "The application keeps the new target, even after a restart, whatever target its" + " definition names. Editing the definition ends this override.");
             }
             return code;
         } catch (IOException e) {

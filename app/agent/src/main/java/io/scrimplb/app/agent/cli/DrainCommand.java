@@ -58,8 +58,8 @@ public record DrainCommand(CommandContext context) {
                 "",
                 "Exit code 0 means success; with --wait, no request is in flight any more.",
                 "1 means that the wait timed out (backend-config.timeouts.drain, 30s by default),",
-                "or that the backend or a load balancer did not respond, including one that has",
-                "dropped out of the cluster. WebSockets and other streams are waited for only",
+                "or that the backend or a load balancer did not respond (even one that has",
+                "dropped out of the cluster). WebSockets and other streams are waited for only",
                 "with --wait-for-streams.");
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
         Supplier<Optional<String>> backend = CommandSpecs.option(
@@ -103,8 +103,7 @@ public record DrainCommand(CommandContext context) {
                     context.out().println((undoing ? "in service again: " : "draining: ") + what);
                 }
                 if (!undoing) {
-                    context.hint("Unless another machine serves the application, clients get 503 until you use --undo."
-                            + " To restart without downtime, use 'scrimp deploy APP -- COMMAND'.");
+                    context.hint("If no other machine serves the application, clients get 503 until you repeat this" + " command with --undo. To restart without downtime, use 'scrimp deploy APP -- COMMAND'.");
                 }
                 return ExitCode.OK;
             }

@@ -115,11 +115,11 @@ final class OperatorDrain {
     void apply(boolean undo) {
         if (undo && application.isPresent() && isDrainedAsAWhole(target)) {
             throw new CommandFailure(
-                    "all applications of " + target + " are drained together; use --undo without an application name");
+                    "all applications of " + target + " are drained together, so one cannot be put back into service alone; use --undo" + " without an application name");
         }
         if (undo && !target.equals(host) && isDrainedAsAWhole(host)) {
             throw new CommandFailure(
-                    "all backends of " + host + " are drained together; use --undo with --backend " + host);
+                    "all backends of " + host + " are drained together, so one cannot be put back into service alone; use --undo" + " with --backend " + host);
         }
         Decision saved = ProcessApi.bind(
                 application.isPresent() ? applyTo(application.get(), undo) : applyToAll(undo), Decision.class);

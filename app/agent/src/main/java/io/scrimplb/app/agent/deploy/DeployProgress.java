@@ -98,7 +98,7 @@ final class DeployProgress {
     void warnOfUnreachable(FleetUsage usage) {
         if (!usage.unreachable().isEmpty()) {
             warn(String.join(", ", usage.unreachable())
-                    + " has dropped out of the cluster; if it is still running, its requests may fail");
+                    + " has dropped out of the cluster and does not know about this deploy; if it is still" + " running, the requests that it forwards might fail");
         }
     }
 

@@ -240,7 +240,7 @@ final class ContainerWatcherTest {
 
         awaitAnnounced("hidden?", "web/web");
         assertThat(applications.get(1).application().host()).isEqualTo("127.0.0.1");
-        awaitProblem("Scrimp LB has no route to the container hidden of hidden. Hint: Publish its port");
+        awaitProblem("Scrimp LB has no network route to the container hidden of hidden. Hint: Publish its port");
 
         engine.state("web", "stopping", "");
         awaitAnnounced("hidden?", "web?");

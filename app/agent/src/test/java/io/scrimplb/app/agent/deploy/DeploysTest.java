@@ -162,7 +162,7 @@ class DeploysTest {
         assertThatThrownBy(() -> host.result(host.deploys.begin("blog", to(3001))))
                 .hasMessageContaining("another deploy of blog is running");
         assertThatThrownBy(() -> host.result(host.deploys.renew("blog", "other", Signal.ABORTED)))
-                .hasMessageContaining("unknown deploy");
+                .hasMessageContaining("no longer knows this deploy");
     }
 
     // ---- With a target
@@ -223,7 +223,7 @@ class DeploysTest {
         follow(MOMENT);
         assertThat(host.serving()).containsExactly("3000");
 
-        assertFailed(follow(Deploy.ANSWER), "healthy locally, but not as seen from lb2");
+        assertFailed(follow(Deploy.ANSWER), "healthy locally, but fails when checked from lb2");
         assertThat(host.announced()).containsExactly(BLOG.application());
     }
 

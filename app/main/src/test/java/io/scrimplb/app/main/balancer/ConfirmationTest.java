@@ -122,7 +122,7 @@ final class ConfirmationTest {
                         "{'filters': [{'allow': '0.0.0.0/0'}, "
                                 + PASSWORD.replace("{'auth'", "{'when': {'paths': '/a'}, 'auth'") + "]}"))
                 .hasSize(2)
-                .allMatch(line -> line.contains("may let in requests"));
+                .allMatch(line -> line.contains("might let in requests"));
         assertThat(takesAway("PUT" + CONFIG + "static-backends/new", redirect("'domains': 'blog.test', 'paths': '/a'")))
                 .containsExactly("blog loses http://blog.test/a to new, which lacks its allow list and password", "!");
     }

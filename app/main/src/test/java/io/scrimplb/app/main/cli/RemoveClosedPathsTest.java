@@ -222,7 +222,7 @@ class RemoveClosedPathsTest {
         running.push(Backend.start(load(config, Role.BACKEND), Optional.empty()));
 
         await().untilAsserted(() ->
-                assertThat(lb.scrimp("status").replaceAll("\\s+", " ")).contains("a newer container protects"));
+                assertThat(lb.scrimp("status").replaceAll("\\s+", " ")).contains("restrictions that a newer container set"));
         assertThat(lb.admin()).isIn(FORBIDDEN, CLOSED);
     }
 

@@ -33,7 +33,7 @@ public record LoginMisfit(String fault, String remedy) {
         }
         if (!hasRules && login.hasForeignProvider()) {
             return Optional.of(new LoginMisfit(
-                    "would admit everyone who has an account at the provider of " + login.name(),
+                    "would admit everyone who has an account at the identity provider of the login " + login.name(),
                     "add 'emails' or 'groups', or set \"emails\": \"*\" to allow everyone"));
         }
         return Optional.empty();

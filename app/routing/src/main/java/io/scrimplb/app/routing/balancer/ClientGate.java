@@ -143,7 +143,7 @@ public final class ClientGate implements AutoCloseable {
     }
 
     List<String> notReady() {
-        return inForce ? List.of() : List.of("the shared state is not in effect yet");
+        return inForce ? List.of() : List.of("the settings shared between the load balancers are not in effect yet");
     }
 
     @Override

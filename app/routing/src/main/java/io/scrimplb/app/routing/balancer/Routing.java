@@ -159,7 +159,7 @@ public final class Routing implements Feature {
         // We may be hearing from all backends only through a relay, with no direct link for requests. If so, report
         // "not ready", so that clients use another load balancer.
         if (!relayed.isEmpty() && registry().isOnlyAnnouncedBy(relayed)) {
-            return List.of("the links to all backends are broken");
+            return List.of("no backend can be reached directly from this load balancer");
         }
         return config.defaultListener()
                 .filter(name -> !proxy.boundListeners().containsKey(name))

@@ -23,9 +23,7 @@ public enum RoutingProblem implements ProblemCode {
             Subject.APPLICATION,
             "{name} has no endpoint",
             "It has no running instance on {host}.",
-            "If the application runs in a container, start the container. If the application was removed from"
-                    + " that machine, this"
-                    + " problem clears within ten minutes.")),
+            "If the application runs in a container, start the container. If you removed the" + " application from that machine on purpose, do nothing; this problem clears within" + " ten minutes.")),
     MACHINE_AWAY(error(
             Subject.APPLICATION,
             "The machine of {name} is away",
@@ -42,7 +40,7 @@ public enum RoutingProblem implements ProblemCode {
             Subject.APPLICATION,
             "The machine of {name} was revoked",
             "Its machine {host} was revoked.",
-            "Run the application on another machine. Otherwise this problem clears within ten minutes.")),
+            "Run the application on another machine. If you no longer need the application, do" + " nothing; this problem clears within ten minutes.")),
     CONTAINER_MAY_RETURN(warning(
             Subject.APPLICATION,
             "{name} may only appear to be gone",
@@ -53,9 +51,7 @@ public enum RoutingProblem implements ProblemCode {
             Subject.APPLICATION,
             "{name} has no endpoint in service",
             "{endpoint} was taken out of service, and no other endpoint is left.",
-            "Put the endpoint back into service with 'scrimp drain --undo' or in the console. Alternatively,"
-                    + " close the application"
-                    + " for maintenance.")),
+            "Put the endpoint back into service with 'scrimp drain --undo' or in the console. If" + " the outage is planned, show a maintenance page with 'scrimp maintenance'.")),
     PORT_CLOSED(error(
             Subject.APPLICATION,
             "{name} is not listening",
@@ -86,7 +82,7 @@ public enum RoutingProblem implements ProblemCode {
     ENDPOINT_TUNNEL_GONE(error(
             Subject.APPLICATION,
             "{name} cannot be reached",
-            "{endpoint} cannot be reached, because the backend that provides its tunnel is gone.",
+            "{endpoint} cannot be reached, because requests to it go through a tunnel to the" + " Scrimp backend on its machine, and that backend is gone.",
             "Start Scrimp on that machine.")),
     ENDPOINT_HANDSHAKE_FAILED(error(
             Subject.APPLICATION,
@@ -132,7 +128,7 @@ public enum RoutingProblem implements ProblemCode {
     ENDPOINT_IS_ADMIN_ADDRESS(error(
             Subject.APPLICATION,
             "{name} points to an admin address",
-            "{endpoint} is refused, because it is an admin address.",
+            "{endpoint} gets no requests, because it is an admin address of Scrimp, which must not" + " be exposed to clients.",
             "Correct the application's port, or change admin-address.")),
     ENDPOINT_REPORTED_BY_TENANT(error(
             Subject.APPLICATION,
@@ -142,8 +138,7 @@ public enum RoutingProblem implements ProblemCode {
     ENDPOINT_SENDS_SURPLUS(warning(
                     Subject.APPLICATION,
                     "{name} sends more than its responses declare",
-                    "{endpoint} sent surplus bytes after the end of a response, and those bytes could have reached"
-                            + " another client. Connections to this endpoint will not be reused for the next {minutes} minutes.",
+                    "{endpoint} sent surplus bytes after the end of a response, which on a reused" + " connection could reach another client. To prevent this, connections to this endpoint" + " will not be reused for the next {minutes} minutes.",
                     "Fix the application: Content-Length must count bytes rather than characters, a response to HEAD"
                             + " must have no body, and the body of each request must be read. As a workaround,"
                             + " set 'reuse-connections: false' for the application.")
@@ -263,7 +258,7 @@ public enum RoutingProblem implements ProblemCode {
     BACKEND_REPORT_TRUNCATED(error(
             "backend",
             "{machine} has further problems",
-            "That machine has too many problems to report them all to the load balancers.",
+            "That machine has more problems than it can report to the load balancers, so some are" + " not listed here.",
             "Run 'scrimp status' on {machine}.")),
     TENANT_REPORTS_PROBLEM(
             warning("backend", "The tenant's backend {name} reports a problem", "In its own words: \"{report}\"", "")),
@@ -295,13 +290,13 @@ public enum RoutingProblem implements ProblemCode {
     SEED_NOT_PUBLISHED(warning(
                     "seeds",
                     "{machine} cannot publish its address",
-                    "New members may not find this load balancer: {error}.",
-                    "Correct provider-config, or give the load balancer write access to the seed source.")
+                    "New members might be unable to find this load balancer: {error}.",
+                    "Correct provider-config, or give the load balancer write access to the location that" + " provider-config names.")
             .withCondition("unpublished")),
     STANDARD_PORTS_UNAVAILABLE(warning(
             "standard ports",
             "{machine} does not serve the standard ports",
-            "The default listen port is {port}, because {errors}.",
+            "Applications are served on port {port} by default, because {errors}.",
             "Free the ports that are in use, and restart Scrimp. If permission is denied, run Scrimp as root or"
                     + " set 'sysctl net.ipv4.ip_unprivileged_port_start=80'. To stay on a non-standard port,"
                     + " set 'listen-port' for each application.")),
@@ -350,10 +345,8 @@ public enum RoutingProblem implements ProblemCode {
     TUNNEL_LIMIT_REACHED(error(
             "tunnel of",
             "The tunnel of {name} was refused",
-            "The backend's applications are not served. A load balancer accepts at most {limit}"
-                    + " tunnels in total. Backends whose join tokens have identical permissions share a limit"
-                    + " of {token-limit} tunnels.",
-            "Set 'tunnel' to 'off' on backends in a private network, and then restart this backend.")),
+            "The backend's applications are not served, because a limit on tunnels has been" + " reached. A load balancer accepts at most {limit} tunnels in total, and at most" + " {token-limit} from backends whose join tokens have identical permissions.",
+            "Free some tunnels by setting 'tunnel' to 'off' on backends that the load balancer can" + " reach directly. Then restart the refused backend.")),
     TOO_MANY_PROBLEMS(warning(
                     "list",
                     "There are too many problems to list",

@@ -174,7 +174,7 @@ public final class RouteChanges {
                     taken ? toConfirm : losses,
                     loser + " is no longer served at ",
                     old.url(),
-                    next.isEmpty() ? "" : ", which stays closed until 'scrimp remove " + loser + "'");
+                    next.isEmpty() ? "" : ", which stays closed until you run 'scrimp remove " + loser + "'");
             return;
         }
         Set<String> dropped = kinds(before.get(old.application()), Set.of(host));
@@ -247,7 +247,7 @@ public final class RouteChanges {
                 .map(kind -> new Sentence(
                         "the " + kind + " of ",
                         kinds(inForce.stream()).contains(kind)
-                                ? " changes, and may let in requests that are currently refused"
+                                ? " changes, and might let in requests that are currently refused"
                                 : " is removed"))
                 .distinct();
     }

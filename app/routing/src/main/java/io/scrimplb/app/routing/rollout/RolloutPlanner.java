@@ -181,7 +181,7 @@ final class RolloutPlanner {
                 .findFirst()
                 .map(one -> "waits, because it is not compatible with " + one.version()
                         + (one.isElsewhere() ? ", which only other load balancers can reach" : "")
-                        + "; to switch, stop that version or promote the waiting one");
+                        + "; to switch, stop the serving version or promote the waiting one");
     }
 
     private void keep(OfferedVersion other, Role role, String why) {

@@ -82,7 +82,7 @@ final class ChangeEffectsTest {
         assertThat(effects("members/" + run, "{'state':'disabled'}"))
                 .contains(
                         run
-                                + " is a temporary id that changes when the backend restarts; use members/web1 for a permanent setting");
+                                + " is a temporary id that changes when the backend restarts, so this setting" + " will then stop applying; use members/web1 for a permanent setting");
     }
 
     @Test

@@ -199,7 +199,7 @@ class ApplicationOwnersTest {
         assertThat(cluster.problems())
                 .singleElement()
                 .asString()
-                .contains("that name belongs to the operator", "set \"owner\": \"" + HOST + "\" in applications/blog");
+                .contains("apply only to the operator's own application of that name", "set \"owner\": \"" + HOST + "\" in applications/blog");
 
         cluster.decide("applications", "blog", "{'owner':'" + HOST + "'," + PASSWORD + "}");
 

@@ -239,7 +239,7 @@ class RegistryClusterEventsTest {
         assertThat(cluster.problems())
                 .hasSize(2)
                 .allMatch(problem ->
-                        problem.contains("Its applications keep receiving requests as long as they respond"));
+                        problem.contains("The applications on its machine keep receiving requests as long as they respond"));
         cluster.joinBackends("web1", "web2");
         assertThat(cluster.problems()).isEmpty();
     }

@@ -177,7 +177,7 @@ class RegistryEndpointAddressTest {
         assertThat(address("blog")).isEqualTo("10.0.0.66");
 
         cluster.announceAt("web", TOKEN, "10.0.0.7", http("blog", "a.test"));
-        assertRefused("connects from 10.0.0.66, and its join token does not allow the announced address");
+        assertRefused("connects from 10.0.0.66. Its join token allows only the address that it connects from");
     }
 
     @Test

@@ -124,8 +124,7 @@ class RegistryTokenTest {
                 .singleElement()
                 .asString()
                 .endsWith(
-                        " offers the application as tcp, which needs exclusive use of port 8500, but its join token allows only"
-                                + " *.example.com. Hint: Use a token with --ports 8500.");
+                        " offers the application as tcp, which needs exclusive use of port 8500." + " Its join token allows only *.example.com, not a whole port." + " Hint: Use a token with --ports 8500.");
     }
 
     @Test
