@@ -195,7 +195,7 @@ final class ContainerTableTest {
         assertThat(problems())
                 .singleElement()
                 .asString()
-                .contains("intruder is not served", "belongs to vault", "different filters");
+                .contains("intruder is not served", "is already defined by vault", "different filters");
     }
 
     @Test

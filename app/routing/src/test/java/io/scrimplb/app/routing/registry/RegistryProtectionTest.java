@@ -465,7 +465,7 @@ class RegistryProtectionTest {
         passDays();
         assertThat(ports()).isEmpty();
         assertThat(cluster.problems())
-                .anyMatch(line -> line.contains("recreate the older one") && line.contains("scrimp remove admin"));
+                .anyMatch(line -> line.contains("To use the other container instead, recreate it") && line.contains("scrimp remove admin"));
 
         remove("lb", "admin");
         assertThat(ports()).containsExactly(3000);

@@ -124,7 +124,7 @@ final class RegistrySettingsTest {
         assertThat(cluster.problems())
                 .singleElement()
                 .asString()
-                .contains("second-", "sets max-in-flight differently from first-", "The settings from first-");
+                .contains("second-", "sets max-in-flight differently from first-", "the values from first-");
     }
 
     @Test

@@ -382,7 +382,7 @@ class RegistryTlsTest {
         assertThat(cluster.problems())
                 .singleElement()
                 .asString()
-                .contains("early-", "sets backend-tls", "owner-", "The settings from owner-");
+                .contains("early-", "sets backend-tls", "owner-", "the values from owner-");
 
         cluster.registry.staticApplications(List.of(new StaticBackend(
                 Application.named("b")
