@@ -74,8 +74,9 @@ final class BackendApplications implements BackendCore.Applications, Announcer.A
         backend.cluster().watchAddress(address -> announcer.moved(ClusterAddress.announced(config.cluster(), address)));
         if (announcement().applications().isEmpty()
                 && DockerConfig.of(config, Role.BACKEND).isEmpty()) {
-            log.warn(
-                    "nothing to announce yet, because this machine has no applications; add one with" + " 'scrimp add' or --app NAME=PORT. You can also define one under 'applications', or in" + " a file in application-config-dir");
+            log.warn("nothing to announce yet, because this machine has no applications; add one with"
+                    + " 'scrimp add' or --app NAME=PORT. You can also define one under 'applications', or in"
+                    + " a file in application-config-dir");
         }
     }
 

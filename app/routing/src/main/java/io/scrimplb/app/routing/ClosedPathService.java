@@ -126,7 +126,8 @@ public final class ClosedPathService implements Feature, TableStorage<ClosedPath
         this.worker = worker;
         this.file = files.file(
                 "closed-paths.jsonl",
-                "after a restart, another application might serve the paths of a missing protected" + " application, without its access restrictions");
+                "after a restart, another application might serve the paths of a missing protected"
+                        + " application, without its access restrictions");
         this.table = new ReplicatedTable<>(DEFINITION, this, peers, roster, worker);
     }
 

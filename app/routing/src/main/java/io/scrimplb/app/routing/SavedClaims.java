@@ -21,7 +21,8 @@ public final class SavedClaims implements Feature {
     public SavedClaims(Registry registry, SavedStates files) {
         this.registry = registry;
         this.file = files.file(
-                "claims.tsv", "after a restart, a route that two applications claim might switch from one to the other");
+                "claims.tsv",
+                "after a restart, a route that two applications claim might switch from one to the other");
     }
 
     @Override

@@ -229,7 +229,8 @@ final class PasswordTest {
                 .tenant("shop", "shop.test/", "'plain-http': true");
 
         assertThat(site.cluster.registry.spec().routes()).isNotEmpty().noneMatch(RouteSpec::plain);
-        assertThat(site.problems()).anyMatch(line -> line.contains("login or password, which would be sent in clear text"));
+        assertThat(site.problems())
+                .anyMatch(line -> line.contains("login or password, which would be sent in clear text"));
     }
 
     @Test
@@ -270,7 +271,8 @@ final class PasswordTest {
             assertThat(filters == null || filters.admits(InetAddress.getLoopbackAddress(), "shop.test"))
                     .isEqualTo(upstream.name().equals("db"));
         });
-        assertThat(site.problems()).anyMatch(line -> line.contains("needs HTTP, but this application uses another protocol"));
+        assertThat(site.problems())
+                .anyMatch(line -> line.contains("needs HTTP, but this application uses another protocol"));
     }
 
     @Test

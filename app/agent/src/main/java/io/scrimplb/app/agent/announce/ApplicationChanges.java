@@ -289,7 +289,8 @@ public final class ApplicationChanges implements MembershipEvents {
     }
 
     private static RefusedException uneditable(String name, UneditableException cause) {
-        return new RefusedException("the application's file cannot be changed automatically, because " + cause.getMessage() + "; make the change yourself with: scrimp edit " + name);
+        return new RefusedException("the application's file cannot be changed automatically, because "
+                + cause.getMessage() + "; make the change yourself with: scrimp edit " + name);
     }
 
     private static Change checked(Change change) {
@@ -300,7 +301,9 @@ public final class ApplicationChanges implements MembershipEvents {
         }
         for (ApplicationDefinition former : change.before().applications()) {
             if (change.after().endpoints(former.name()).isEmpty()) {
-                throw new IllegalArgumentException("the file would no longer define " + former.name() + "; an application cannot be renamed or removed by editing, so keep that name in the" + " file. To remove the application, use 'scrimp remove'");
+                throw new IllegalArgumentException("the file would no longer define " + former.name()
+                        + "; an application cannot be renamed or removed by editing, so keep that name in the"
+                        + " file. To remove the application, use 'scrimp remove'");
             }
         }
         if (change.after().applications().isEmpty()) {
@@ -421,7 +424,8 @@ public final class ApplicationChanges implements MembershipEvents {
     public Optional<String> exposure(Path path) {
         return state.filter(own -> AllowedDirs.of(List.of(own)).contains(path)
                         || AllowedDirs.of(List.of(path)).contains(own))
-                .map(own -> "serving " + path + " would expose the state directory " + own + "; choose another directory");
+                .map(own ->
+                        "serving " + path + " would expose the state directory " + own + "; choose another directory");
     }
 
     private Placement withNotes(Placement served, String name, List<String> further) {
@@ -565,7 +569,8 @@ public final class ApplicationChanges implements MembershipEvents {
         }
         Optional<String> other = otherDefinition(name, file);
         if (other.isPresent()) {
-            String warning = name + " will continue to be served from the definition in " + other.get() + ", so any access restriction that is configured only in " + file.path() + " will be lost";
+            String warning = name + " will continue to be served from the definition in " + other.get()
+                    + ", so any access restriction that is configured only in " + file.path() + " will be lost";
             return new Effects(List.of(warning), List.of(), true);
         }
         // Fall back to this generic description if no load balancer responds, so that removal still works.
@@ -578,7 +583,8 @@ public final class ApplicationChanges implements MembershipEvents {
             if (!isServed(definition)) {
                 // This definition is not being served, perhaps because the load balancers have blocked it. 'scrimp
                 // remove' also lifts such blocks, so the user may not intend to delete anything. Ask for confirmation.
-                String warning = "this would delete a definition of " + name + " in " + file.path() + "; that definition is not currently in effect";
+                String warning = "this would delete a definition of " + name + " in " + file.path()
+                        + "; that definition is not currently in effect";
                 return new Effects(List.of(warning), List.of(), true).and(effects);
             }
             return effects.takesAway().isEmpty() ? unknown.and(effects) : effects;
@@ -634,7 +640,9 @@ public final class ApplicationChanges implements MembershipEvents {
             return List.of();
         }
         List<String> unanswered =
-                List.of("no load balancer is responding, so the application was removed only from this" + " machine. If it had access restrictions, its paths return 503 until you repeat this" + " command while a load balancer is reachable");
+                List.of("no load balancer is responding, so the application was removed only from this"
+                        + " machine. If it had access restrictions, its paths return 503 until you repeat this"
+                        + " command while a load balancer is reachable");
         try {
             return canAskAbout(name)
                     ? ask(

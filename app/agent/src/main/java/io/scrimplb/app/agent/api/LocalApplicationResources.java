@@ -197,7 +197,11 @@ public final class LocalApplicationResources {
                             + " or 'scrimp edit' there, as the user that runs the process or with sudo");
         }
         if (revision.filter(seen -> !seen.equals(change.before().revision())).isPresent()) {
-            return Reply.text(412, change.before().path() + " was changed by someone else in the meantime, so your change was not saved; start" + " again from the current file");
+            return Reply.text(
+                    412,
+                    change.before().path()
+                            + " was changed by someone else in the meantime, so your change was not saved; start"
+                            + " again from the current file");
         }
         Effects effects = changes.effectsOf(change);
         if (Confirmation.isDryRun(request)) {

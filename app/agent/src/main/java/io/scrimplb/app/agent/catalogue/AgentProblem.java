@@ -41,7 +41,8 @@ public enum AgentProblem implements ProblemCode {
     APPLICATION_PORT_RESERVED(error(
             "definitions",
             "An application on {machine} is not served",
-            "{application} is skipped, because its application-port is {port}, which Scrimp" + " already uses internally to serve a directory or socket.",
+            "{application} is skipped, because its application-port is {port}, which Scrimp"
+                    + " already uses internally to serve a directory or socket.",
             "Correct its application-port.")),
     APPLICATION_HOST_UNKNOWN(error(
             "definitions",
@@ -68,12 +69,14 @@ public enum AgentProblem implements ProblemCode {
     ENGINE_UNREACHABLE(error(
             "docker",
             "{machine} cannot reach its container engine",
-            "The engine at {socket} does not respond ({error}). Until it does, Scrimp LB keeps" + " using its last list of containers and does not notice when one starts or stops.",
+            "The engine at {socket} does not respond ({error}). Until it does, Scrimp LB keeps"
+                    + " using its last list of containers and does not notice when one starts or stops.",
             "Start the engine, or correct DOCKER_HOST or docker.socket in the configuration.")),
     ENGINE_ACCESS_DENIED(error(
             "docker",
             "{machine} cannot reach its container engine",
-            "The engine at {socket} refuses access ({error}). Until access is granted, Scrimp LB" + " keeps using its last list of containers and does not notice when one starts or stops.",
+            "The engine at {socket} refuses access ({error}). Until access is granted, Scrimp LB"
+                    + " keeps using its last list of containers and does not notice when one starts or stops.",
             "Add the user {user} to the group of that socket (in a container, use --group-add), and restart"
                     + " Scrimp LB.")),
     CONTAINER_NOT_INSPECTED(error(
@@ -122,30 +125,39 @@ public enum AgentProblem implements ProblemCode {
     CONTAINER_CONFLICT(error(
             "docker",
             "A container on {machine} was refused",
-            "The container {container} is not served: the application {application} is already" + " defined by {owner}, which has different {settings}.",
+            "The container {container} is not served: the application {application} is already"
+                    + " defined by {owner}, which has different {settings}.",
             "Give both containers the same labels, give this container another scrimp.name, or remove the"
                     + " other container.")),
     CONTAINER_OUTDATED(error(
             "docker",
             "A container on {machine} was refused",
-            "The container {container} is not served: the application {application} is already" + " defined by {owner}, which has different {settings}.",
+            "The container {container} is not served: the application {application} is already"
+                    + " defined by {owner}, which has different {settings}.",
             "Give both containers the same labels, or give this container another scrimp.name. To replace the other"
                     + " container, remove it and then recreate this one.")),
     IMAGE_NOT_INSPECTED(error(
             "docker",
             "A container on {machine} was refused",
-            "The container {container} is not served: its image cannot be inspected ({error})." + " Scrimp LB trusts only labels set on the container itself, and needs the image's" + " labels to tell which those are.",
-            "If you use a socket proxy, allow requests for /images there. If you trust all your" + " images, you can set docker.trust-images to true instead.")),
+            "The container {container} is not served: its image cannot be inspected ({error})."
+                    + " Scrimp LB trusts only labels set on the container itself, and needs the image's"
+                    + " labels to tell which those are.",
+            "If you use a socket proxy, allow requests for /images there. If you trust all your"
+                    + " images, you can set docker.trust-images to true instead.")),
     IMAGE_LABELS_IGNORED(error(
             "docker",
             "A container on {machine} was refused",
-            "The container {container} is not served: its settings are inherited from its image," + " and Scrimp LB trusts only settings made on the container itself. A label or variable" + " that repeats the image's value also counts as inherited.",
+            "The container {container} is not served: its settings are inherited from its image,"
+                    + " and Scrimp LB trusts only settings made on the container itself. A label or variable"
+                    + " that repeats the image's value also counts as inherited.",
             "Give the container labels of its own, or set scrimp.enable=false. If you trust all your"
                     + " images, you can set docker.trust-images to true instead.")),
     IMAGE_PROTECTION_IGNORED(error(
             "docker",
             "A container on {machine} was refused",
-            "The container {container} is not served: it inherits labels or variables from its" + " image that look like access restrictions. Scrimp LB ignores inherited settings, so" + " serving the container could leave it unprotected.",
+            "The container {container} is not served: it inherits labels or variables from its"
+                    + " image that look like access restrictions. Scrimp LB ignores inherited settings, so"
+                    + " serving the container could leave it unprotected.",
             "Override the image's labels and variables with different values on the container. If you"
                     + " trust all your images, you can set docker.trust-images to true instead.")),
     SLEEP_SETTINGS_DIFFER(error(

@@ -339,7 +339,8 @@ public record ApplicationCommands(CommandContext context) {
         try {
             return process.send(method, target, body, ANSWER);
         } catch (IOException e) {
-            throw new CommandFailure(process.address() + " does not respond (" + IoErrorText.text(e) + "); 'scrimp status' shows whether the command took effect");
+            throw new CommandFailure(process.address() + " does not respond (" + IoErrorText.text(e)
+                    + "); 'scrimp status' shows whether the command took effect");
         }
     }
 

@@ -146,8 +146,8 @@ public record DeployCommand(CommandContext context) {
             Reply reply = process.requireOk(process.send("POST", resource, body.toString(), ANSWER));
             int code = new DeploySession(context, process, resource, reply.json()).follow(program);
             if (code == ExitCode.OK && body.has("to") && !body.has("canary")) {
-                context.hint(
-                        "The application keeps the new target, even after a restart, whatever target its" + " definition names. Editing the definition ends this override.");
+                context.hint("The application keeps the new target, even after a restart, whatever target its"
+                        + " definition names. Editing the definition ends this override.");
             }
             return code;
         } catch (IOException e) {

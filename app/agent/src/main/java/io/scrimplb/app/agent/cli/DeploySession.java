@@ -159,7 +159,9 @@ final class DeploySession {
             try {
                 process.post(renewal + "aborted");
                 context.err()
-                        .println("\nscrimp: interrupted; any requests waiting for the restart will be forwarded as soon" + " as the application responds. If a move to a new target has begun, it will be completed");
+                        .println(
+                                "\nscrimp: interrupted; any requests waiting for the restart will be forwarded as soon"
+                                        + " as the application responds. If a move to a new target has begun, it will be completed");
             } catch (IOException e) {
                 context.err().println("\nscrimp: interrupted; the deploy will end automatically in a moment");
             }

@@ -103,7 +103,8 @@ public record DrainCommand(CommandContext context) {
                     context.out().println((undoing ? "in service again: " : "draining: ") + what);
                 }
                 if (!undoing) {
-                    context.hint("If no other machine serves the application, clients get 503 until you repeat this" + " command with --undo. To restart without downtime, use 'scrimp deploy APP -- COMMAND'.");
+                    context.hint("If no other machine serves the application, clients get 503 until you repeat this"
+                            + " command with --undo. To restart without downtime, use 'scrimp deploy APP -- COMMAND'.");
                 }
                 return ExitCode.OK;
             }

@@ -114,12 +114,14 @@ final class OperatorDrain {
     /** @param undo true to return the backend to service instead of draining it */
     void apply(boolean undo) {
         if (undo && application.isPresent() && isDrainedAsAWhole(target)) {
-            throw new CommandFailure(
-                    "all applications of " + target + " are drained together, so one cannot be put back into service alone; use --undo" + " without an application name");
+            throw new CommandFailure("all applications of " + target
+                    + " are drained together, so one cannot be put back into service alone; use --undo"
+                    + " without an application name");
         }
         if (undo && !target.equals(host) && isDrainedAsAWhole(host)) {
-            throw new CommandFailure(
-                    "all backends of " + host + " are drained together, so one cannot be put back into service alone; use --undo" + " with --backend " + host);
+            throw new CommandFailure("all backends of " + host
+                    + " are drained together, so one cannot be put back into service alone; use --undo"
+                    + " with --backend " + host);
         }
         Decision saved = ProcessApi.bind(
                 application.isPresent() ? applyTo(application.get(), undo) : applyToAll(undo), Decision.class);

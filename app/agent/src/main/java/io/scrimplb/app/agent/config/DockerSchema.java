@@ -53,7 +53,9 @@ public final class DockerSchema implements ConfigSection {
             Key.of(
                             "trust-images",
                             ScalarTypes.BOOLEAN,
-                            "Whether to trust the labels and variables that a container inherits from its image." + " If true, the author of any image that you run can choose its application name" + " and domains.")
+                            "Whether to trust the labels and variables that a container inherits from its image."
+                                    + " If true, the author of any image that you run can choose its application name"
+                                    + " and domains.")
                     .defaultsTo("false"));
 
     private final Place place;

@@ -98,7 +98,8 @@ final class DeployProgress {
     void warnOfUnreachable(FleetUsage usage) {
         if (!usage.unreachable().isEmpty()) {
             warn(String.join(", ", usage.unreachable())
-                    + " has dropped out of the cluster and does not know about this deploy; if it is still" + " running, the requests that it forwards might fail");
+                    + " has dropped out of the cluster and does not know about this deploy; if it is still"
+                    + " running, the requests that it forwards might fail");
         }
     }
 

@@ -82,7 +82,8 @@ final class DeployRecords {
             next.ifPresentOrElse(kept -> records.put(name, kept), () -> records.remove(name));
             if (defined != null && next.isEmpty()) {
                 log.info(
-                        "the definition of {} has changed, so the target set by 'scrimp deploy' no longer" + " applies; the application is now served from {}",
+                        "the definition of {} has changed, so the target set by 'scrimp deploy' no longer"
+                                + " applies; the application is now served from {}",
                         name,
                         Release.label(defined));
             } else if (defined != null

@@ -167,12 +167,15 @@ public final class Deploys implements Feature, MembershipEvents {
             throw DeployRefused.unknown("this machine has no application with that name");
         }
         if (!defined.get(0).application().protocol().usesTcp()) {
-            throw DeployRefused.because(application + " uses UDP, which 'scrimp deploy' does not support; restart the application yourself," + " or edit its definition to change the target");
+            throw DeployRefused.because(
+                    application + " uses UDP, which 'scrimp deploy' does not support; restart the application yourself,"
+                            + " or edit its definition to change the target");
         }
         if (defined.stream()
                 .noneMatch(one -> Overlay.hasAddress(one) || one.application().endpoint() != null)) {
             throw DeployRefused.because(
-                    application + " has no endpoint to restart or move, because a filter such as a redirect answers all" + " its requests; edit its definition instead");
+                    application + " has no endpoint to restart or move, because a filter such as a redirect answers all"
+                            + " its requests; edit its definition instead");
         }
         Set<String> others = new HashSet<>(canaries().keySet());
         running().forEach(deploy -> others.add(deploy.progress().application()));
@@ -191,7 +194,8 @@ public final class Deploys implements Feature, MembershipEvents {
                     + (host.isInContainers(name)
                             ? " is served by containers"
                             : " is stopped and started through its systemd unit")
-                    + ", so it cannot move to another target; to restart it in place, use scrimp deploy " + name + " -- COMMAND");
+                    + ", so it cannot move to another target; to restart it in place, use scrimp deploy " + name
+                    + " -- COMMAND");
         }
         DeployRecord record = records.of(defined);
         String named = request.target().orElseThrow();
@@ -261,7 +265,9 @@ public final class Deploys implements Feature, MembershipEvents {
         return worker.submit(() -> {
             Deploy deploy = deploys.get(application);
             if (deploy == null || !deploy.progress().status().id().equals(id)) {
-                throw DeployRefused.unknown("the Scrimp process no longer knows this deploy, because the process has restarted or" + " another deploy has begun");
+                throw DeployRefused.unknown(
+                        "the Scrimp process no longer knows this deploy, because the process has restarted or"
+                                + " another deploy has begun");
             }
             long now = nanoTime.getAsLong();
             deploy.progress().renew(now);

@@ -154,7 +154,9 @@ final class RestartDeploy implements Deploy {
         if (progress.hasTaken(request.timeout(), nowNanos)) {
             progress.end(
                     State.FAILED,
-                    "the command took more than " + request.timeout().toSeconds() + " s. Requests to " + name + " wait only that long for a restart, so some might have failed. Run slow steps before" + " the deploy, or raise --timeout");
+                    "the command took more than " + request.timeout().toSeconds() + " s. Requests to " + name
+                            + " wait only that long for a restart, so some might have failed. Run slow steps before"
+                            + " the deploy, or raise --timeout");
         }
     }
 
@@ -172,7 +174,9 @@ final class RestartDeploy implements Deploy {
         } else if (progress.hasTaken(healthLimit, nowNanos)) {
             progress.end(
                     State.FAILED,
-                    name + " is not healthy after " + healthLimit.toSeconds() + " s (" + health.reason() + "). Requests have stopped waiting for the restart and can now fail; check the" + " application's log and its 'health' setting");
+                    name + " is not healthy after " + healthLimit.toSeconds() + " s (" + health.reason()
+                            + "). Requests have stopped waiting for the restart and can now fail; check the"
+                            + " application's log and its 'health' setting");
         } else {
             progress.waitsFor(health.reason() + "; "
                     + DeployProgress.requests(host.usage(name).waiting()) + " held");

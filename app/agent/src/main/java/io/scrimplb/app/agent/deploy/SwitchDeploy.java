@@ -170,7 +170,9 @@ final class SwitchDeploy implements Deploy {
         } else if (progress.hasTaken(ANSWER, nowNanos)) {
             fail(
                     usage.isComplete()
-                            ? Release.label(fresh) + " is healthy locally, but fails when checked from " + String.join(", ", failing) + "; open the target's port in the firewall, or run 'scrimp status' on the load balancer"
+                            ? Release.label(fresh) + " is healthy locally, but fails when checked from "
+                                    + String.join(", ", failing)
+                                    + "; open the target's port in the firewall, or run 'scrimp status' on the load balancer"
                             : DeployProgress.silence(usage));
         } else {
             progress.waitsFor("the load balancers are checking it");
@@ -218,7 +220,9 @@ final class SwitchDeploy implements Deploy {
         } else if (switched && saved.isDone() && (!waits || progress.hasTaken(TAKE_OVER, nowNanos))) {
             progress.warnOfUnreachable(usage);
             if (waits) {
-                progress.warn("this version gets no requests yet, because other machines serve an incompatible" + " version; deploy this version on those machines too, or run scrimp promote " + name + " on a load balancer");
+                progress.warn("this version gets no requests yet, because other machines serve an incompatible"
+                        + " version; deploy this version on those machines too, or run scrimp promote " + name
+                        + " on a load balancer");
             }
             if (!leaving.isEmpty()) {
                 progress.say("switched; waiting for the requests in flight to " + Release.label(leaving));

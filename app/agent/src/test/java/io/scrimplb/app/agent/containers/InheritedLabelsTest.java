@@ -120,7 +120,10 @@ final class InheritedLabelsTest {
         ContainerLabels read = read(ofImage, own);
 
         assertThat(read.applications()).isEmpty();
-        assertThat(read.problems()).singleElement().asString().contains("look like access restrictions", "trust-images");
+        assertThat(read.problems())
+                .singleElement()
+                .asString()
+                .contains("look like access restrictions", "trust-images");
         assertThat(read.closed())
                 .extracting(ApplicationDefinition::application)
                 .flatMap(Application::domains)

@@ -130,7 +130,8 @@ class BranchAnnouncementTest {
         assertThat(leaf.cluster.problems())
                 .singleElement()
                 .asString()
-                .matches(".* would travel between load balancers in a loop \\(leaf-.* > middle-.* > top-.* > here\\).*");
+                .matches(
+                        ".* would travel between load balancers in a loop \\(leaf-.* > middle-.* > top-.* > here\\).*");
     }
 
     @Test

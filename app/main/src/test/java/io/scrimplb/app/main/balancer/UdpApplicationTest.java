@@ -97,7 +97,8 @@ final class UdpApplicationTest {
 
         assertThat(lb.admin(put, "{'health': {}}").body()).contains("health does not work with protocol udp");
         assertThat(lb.admin(put, "{'compress': true}").body()).contains("needs HTTP");
-        assertThat(lb.admin("POST /api/v1/deploys/vpn", "{}").body()).contains("uses UDP, which 'scrimp deploy' does not support");
+        assertThat(lb.admin("POST /api/v1/deploys/vpn", "{}").body())
+                .contains("uses UDP, which 'scrimp deploy' does not support");
 
         lb.admin(put, "{'filters': [{'allow': '10.0.0.0/8'}]}").json();
         await().untilAsserted(() -> {

@@ -119,7 +119,8 @@ class OperatorDrainTest {
         documents.put("members/web-3", "{\"state\":\"draining\"}");
         assertThat(run("--backend", "web-3-c3", "--undo")).isEqualTo(1);
         assertThat(err.toString())
-                .contains("all backends of web-3 are drained together, so one cannot be put back into service" + " alone; use --undo with --backend web-3");
+                .contains("all backends of web-3 are drained together, so one cannot be put back into service"
+                        + " alone; use --undo with --backend web-3");
         assertThat(changes).isEmpty();
     }
 
@@ -151,7 +152,8 @@ class OperatorDrainTest {
 
         assertThat(run("--backend", "web-1", "blog", "--undo")).isEqualTo(1);
         assertThat(err.toString())
-                .contains("all applications of web-1 are drained together, so one cannot be put back into service" + " alone; use --undo without an application name");
+                .contains("all applications of web-1 are drained together, so one cannot be put back into service"
+                        + " alone; use --undo without an application name");
     }
 
     @Test

@@ -221,8 +221,8 @@ class RemoveClosedPathsTest {
         lb.startAgain();
         running.push(Backend.start(load(config, Role.BACKEND), Optional.empty()));
 
-        await().untilAsserted(() ->
-                assertThat(lb.scrimp("status").replaceAll("\\s+", " ")).contains("restrictions that a newer container set"));
+        await().untilAsserted(() -> assertThat(lb.scrimp("status").replaceAll("\\s+", " "))
+                .contains("restrictions that a newer container set"));
         assertThat(lb.admin()).isIn(FORBIDDEN, CLOSED);
     }
 

@@ -131,7 +131,8 @@ public final class ScalarTypes {
         boolean pattern = text.length() <= MAX_TEXT_CHARACTERS && PathPrefix.isPattern(text);
         String fault = PathPrefix.fault(pattern ? text : URL_PATH.parse(text));
         if (fault == null && text.chars().anyMatch(c -> c > '~')) {
-            fault = "is not ASCII, so it would never match a request; use only the part of the path before" + " the first non-ASCII segment";
+            fault = "is not ASCII, so it would never match a request; use only the part of the path before"
+                    + " the first non-ASCII segment";
         }
         if (fault != null) {
             throw new BadValueException(QuotedText.quote(text) + " " + QuotedText.printable(fault));

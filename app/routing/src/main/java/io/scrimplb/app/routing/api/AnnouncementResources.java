@@ -136,7 +136,10 @@ public final class AnnouncementResources {
         if (!address.equals(client) && !claims.allowsAddress(address)) {
             throw new RequestRefusedException(
                     403,
-                    "this token does not allow the address " + address.getHostAddress() + " to be announced from " + client.getHostAddress() + ", where this request comes from. Send the request from the announced address, or" + " allow that address with 'scrimp token create --addresses'");
+                    "this token does not allow the address " + address.getHostAddress() + " to be announced from "
+                            + client.getHostAddress()
+                            + ", where this request comes from. Send the request from the announced address, or"
+                            + " allow that address with 'scrimp token create --addresses'");
         }
     }
 
@@ -163,7 +166,8 @@ public final class AnnouncementResources {
                 "no server at " + address.getHostAddress() + " announced " + name
                         + (others.isEmpty()
                                 ? ""
-                                : "; it was announced at " + String.join(", ", others) + ". To remove an announcement made for another address, add the query parameter ?address="));
+                                : "; it was announced at " + String.join(", ", others)
+                                        + ". To remove an announcement made for another address, add the query parameter ?address="));
     }
 
     private Reply all(AdminRequest request) throws IOException {
@@ -263,7 +267,9 @@ public final class AnnouncementResources {
             throw new IOException("announcements cannot be handled", e);
         } catch (TimeoutException e) {
             throw new RequestRefusedException(
-                    504, "timed out after " + WAIT_SECONDS + " s, so it is unknown whether the change was made; it is safe to try again");
+                    504,
+                    "timed out after " + WAIT_SECONDS
+                            + " s, so it is unknown whether the change was made; it is safe to try again");
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new InterruptedIOException();

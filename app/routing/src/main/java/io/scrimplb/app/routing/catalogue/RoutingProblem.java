@@ -23,7 +23,9 @@ public enum RoutingProblem implements ProblemCode {
             Subject.APPLICATION,
             "{name} has no endpoint",
             "It has no running instance on {host}.",
-            "If the application runs in a container, start the container. If you removed the" + " application from that machine on purpose, do nothing; this problem clears within" + " ten minutes.")),
+            "If the application runs in a container, start the container. If you removed the"
+                    + " application from that machine on purpose, do nothing; this problem clears within"
+                    + " ten minutes.")),
     MACHINE_AWAY(error(
             Subject.APPLICATION,
             "The machine of {name} is away",
@@ -40,7 +42,8 @@ public enum RoutingProblem implements ProblemCode {
             Subject.APPLICATION,
             "The machine of {name} was revoked",
             "Its machine {host} was revoked.",
-            "Run the application on another machine. If you no longer need the application, do" + " nothing; this problem clears within ten minutes.")),
+            "Run the application on another machine. If you no longer need the application, do"
+                    + " nothing; this problem clears within ten minutes.")),
     CONTAINER_MAY_RETURN(warning(
             Subject.APPLICATION,
             "{name} may only appear to be gone",
@@ -51,7 +54,8 @@ public enum RoutingProblem implements ProblemCode {
             Subject.APPLICATION,
             "{name} has no endpoint in service",
             "{endpoint} was taken out of service, and no other endpoint is left.",
-            "Put the endpoint back into service with 'scrimp drain --undo' or in the console. If" + " the outage is planned, show a maintenance page with 'scrimp maintenance'.")),
+            "Put the endpoint back into service with 'scrimp drain --undo' or in the console. If"
+                    + " the outage is planned, show a maintenance page with 'scrimp maintenance'.")),
     PORT_CLOSED(error(
             Subject.APPLICATION,
             "{name} is not listening",
@@ -82,7 +86,8 @@ public enum RoutingProblem implements ProblemCode {
     ENDPOINT_TUNNEL_GONE(error(
             Subject.APPLICATION,
             "{name} cannot be reached",
-            "{endpoint} cannot be reached, because requests to it go through a tunnel to the" + " Scrimp backend on its machine, and that backend is gone.",
+            "{endpoint} cannot be reached, because requests to it go through a tunnel to the"
+                    + " Scrimp backend on its machine, and that backend is gone.",
             "Start Scrimp on that machine.")),
     ENDPOINT_HANDSHAKE_FAILED(error(
             Subject.APPLICATION,
@@ -128,7 +133,8 @@ public enum RoutingProblem implements ProblemCode {
     ENDPOINT_IS_ADMIN_ADDRESS(error(
             Subject.APPLICATION,
             "{name} points to an admin address",
-            "{endpoint} gets no requests, because it is an admin address of Scrimp, which must not" + " be exposed to clients.",
+            "{endpoint} gets no requests, because it is an admin address of Scrimp, which must not"
+                    + " be exposed to clients.",
             "Correct the application's port, or change admin-address.")),
     ENDPOINT_REPORTED_BY_TENANT(error(
             Subject.APPLICATION,
@@ -138,7 +144,9 @@ public enum RoutingProblem implements ProblemCode {
     ENDPOINT_SENDS_SURPLUS(warning(
                     Subject.APPLICATION,
                     "{name} sends more than its responses declare",
-                    "{endpoint} sent surplus bytes after the end of a response, which on a reused" + " connection could reach another client. To prevent this, connections to this endpoint" + " will not be reused for the next {minutes} minutes.",
+                    "{endpoint} sent surplus bytes after the end of a response, which on a reused"
+                            + " connection could reach another client. To prevent this, connections to this endpoint"
+                            + " will not be reused for the next {minutes} minutes.",
                     "Fix the application: Content-Length must count bytes rather than characters, a response to HEAD"
                             + " must have no body, and the body of each request must be read. As a workaround,"
                             + " set 'reuse-connections: false' for the application.")
@@ -258,7 +266,8 @@ public enum RoutingProblem implements ProblemCode {
     BACKEND_REPORT_TRUNCATED(error(
             "backend",
             "{machine} has further problems",
-            "That machine has more problems than it can report to the load balancers, so some are" + " not listed here.",
+            "That machine has more problems than it can report to the load balancers, so some are"
+                    + " not listed here.",
             "Run 'scrimp status' on {machine}.")),
     TENANT_REPORTS_PROBLEM(
             warning("backend", "The tenant's backend {name} reports a problem", "In its own words: \"{report}\"", "")),
@@ -291,7 +300,8 @@ public enum RoutingProblem implements ProblemCode {
                     "seeds",
                     "{machine} cannot publish its address",
                     "New members might be unable to find this load balancer: {error}.",
-                    "Correct provider-config, or give the load balancer write access to the location that" + " provider-config names.")
+                    "Correct provider-config, or give the load balancer write access to the location that"
+                            + " provider-config names.")
             .withCondition("unpublished")),
     STANDARD_PORTS_UNAVAILABLE(warning(
             "standard ports",
@@ -345,8 +355,11 @@ public enum RoutingProblem implements ProblemCode {
     TUNNEL_LIMIT_REACHED(error(
             "tunnel of",
             "The tunnel of {name} was refused",
-            "The backend's applications are not served, because a limit on tunnels has been" + " reached. A load balancer accepts at most {limit} tunnels in total, and at most" + " {token-limit} from backends whose join tokens have identical permissions.",
-            "Free some tunnels by setting 'tunnel' to 'off' on backends that the load balancer can" + " reach directly. Then restart the refused backend.")),
+            "The backend's applications are not served, because a limit on tunnels has been"
+                    + " reached. A load balancer accepts at most {limit} tunnels in total, and at most"
+                    + " {token-limit} from backends whose join tokens have identical permissions.",
+            "Free some tunnels by setting 'tunnel' to 'off' on backends that the load balancer can"
+                    + " reach directly. Then restart the refused backend.")),
     TOO_MANY_PROBLEMS(warning(
                     "list",
                     "There are too many problems to list",

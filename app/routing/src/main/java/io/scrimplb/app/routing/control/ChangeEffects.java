@@ -229,7 +229,8 @@ public final class ChangeEffects {
     private void checkMember(String name, AdminState state) {
         MemberStatus run = members.get(name);
         if (run != null) {
-            doubts.add(name + " is a temporary id that changes when the backend restarts, so this setting will then" + " stop applying; use members/" + run.host() + " for a permanent setting");
+            doubts.add(name + " is a temporary id that changes when the backend restarts, so this setting will then"
+                    + " stop applying; use members/" + run.host() + " for a permanent setting");
         } else if (members.values().stream()
                 .anyMatch(member ->
                         member.role() == Role.LOAD_BALANCER && member.host().equals(name))) {

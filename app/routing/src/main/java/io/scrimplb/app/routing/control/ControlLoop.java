@@ -396,7 +396,10 @@ public final class ControlLoop implements MembershipEvents, RegistryAccess, Auto
             }
             return false;
         } catch (RuntimeException | Error e) {
-            LOG.error("an unexpected error occurred while handling a cluster event, so the event was" + " skipped; please report this bug", e);
+            LOG.error(
+                    "an unexpected error occurred while handling a cluster event, so the event was"
+                            + " skipped; please report this bug",
+                    e);
             return true;
         }
     }

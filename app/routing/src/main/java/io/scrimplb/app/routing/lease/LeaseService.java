@@ -169,11 +169,16 @@ public final class LeaseService implements Feature {
             Lease before = table.find(wanted.id());
             List<LeaseEntry> sample = List.of(new Lease(wanted, request.length(), 0, request.by(), 0));
             if (storage.definition().codec().encoder().apply(sample).length() > MAX_LEASE_CHARS) {
-                throw refused("the application has too many settings for one announcement; use fewer domains," + " paths or filters", false);
+                throw refused(
+                        "the application has too many settings for one announcement; use fewer domains,"
+                                + " paths or filters",
+                        false);
             }
             Lease lease = table.renew(wanted, request.length(), request.by(), worker.nanoTime())
                     .orElseThrow(() -> refused(
-                            "there is no room for this announcement, because the existing ones are too numerous or" + " too large; remove unused announcements, make the remaining ones smaller, or raise" + " limits.memory on the load balancer",
+                            "there is no room for this announcement, because the existing ones are too numerous or"
+                                    + " too large; remove unused announcements, make the remaining ones smaller, or raise"
+                                    + " limits.memory on the load balancer",
                             true));
             boolean known = before != null && before.endpoint().equals(wanted);
             Duration timeout = known && storage.saved().isDone() ? CHECK_AGAIN : STORE_WAIT;

@@ -197,7 +197,8 @@ record EndpointAddressRules(
         boolean proven = host.equals(seen) || (onThisHost && reachesThisHost(host)) || sameNetworks;
         if (!named && !proven) {
             return Verdict.refused(RegistryProblem.ADDRESS_NOT_PROVEN.of(
-                    shown, seen == null ? "an address that this load balancer has not verified yet" : seen.getHostAddress()));
+                    shown,
+                    seen == null ? "an address that this load balancer has not verified yet" : seen.getHostAddress()));
         }
         // Do not trust a source address that belongs to another load balancer. The member could be anywhere, with that
         // load balancer forwarding its connection.

@@ -25,8 +25,10 @@ public enum RegistryProblem implements ProblemCode {
     ADDRESS_PORT_INVALID(leftOut("The announced port {port} does not exist.", "")),
     ADDRESS_LINK_LOCAL(leftOut("The address {address} is link-local.", "")),
     ADDRESS_NOT_UNICAST(leftOut("{address} is not the address of a host.", "")),
-    ADDRESS_OF_METADATA_SERVICE(
-            leftOut("The address {address} belongs to a cloud metadata service, which hands out" + " credentials and must not be exposed to clients.", "")),
+    ADDRESS_OF_METADATA_SERVICE(leftOut(
+            "The address {address} belongs to a cloud metadata service, which hands out"
+                    + " credentials and must not be exposed to clients.",
+            "")),
     ADDRESS_OF_OTHER_TUNNEL(leftOut("The address {address} is reserved for the tunnel of another backend.", "")),
     ADDRESS_IN_CONTAINER_NETWORK(leftOut(
             "The address {address} is in a container network that this load balancer is not connected to.", "")),
@@ -36,7 +38,8 @@ public enum RegistryProblem implements ProblemCode {
             "The address {address} leads to this load balancer's own host, not to the backend.",
             "To reach a backend's loopback address, set 'tunnel' to 'auto' on that backend.")),
     ADDRESS_NOT_PROVEN(leftOut(
-            "The backend announces {address} but connects from {origin}. Its join token allows" + " only the address that it connects from and any addresses listed in the token.",
+            "The backend announces {address} but connects from {origin}. Its join token allows"
+                    + " only the address that it connects from and any addresses listed in the token.",
             "If the announced address is right, join with a token created with --addresses {address}.")),
     ADDRESS_OF_OTHER_BALANCER(leftOut(
             "The address {address} belongs to another load balancer, and the backend's join token does not list"
@@ -60,12 +63,14 @@ public enum RegistryProblem implements ProblemCode {
             "Give the application another port.")),
     REWRITE_HOST_NOT_ALLOWED(leftOut(
             "{source} is not allowed to rewrite the host to {host}, so its endpoint is left out.",
-            "Rewrite the host to a domain that the backend's join token allows. To rewrite it to" + " localhost, set \"tunnel\": \"on\" on the backend.")),
+            "Rewrite the host to a domain that the backend's join token allows. To rewrite it to"
+                    + " localhost, set \"tunnel\": \"on\" on the backend.")),
     BACKEND_CA_INVALID(leftOut(
             "The endpoint on {source} is left out, because the CA in 'backend-tls' {error}.",
             "Correct the CA file on that machine.")),
     FILTERS_INVALID(leftOut(
-            "{source} sets {error}. Its endpoint is left out, because serving it without its" + " filters could leave the application unprotected.",
+            "{source} sets {error}. Its endpoint is left out, because serving it without its"
+                    + " filters could leave the application unprotected.",
             "Correct the filters, or upgrade this load balancer.")),
     SETTING_INVALID(ignored(
             "{source} sets {error}. This load balancer's default is used instead.",
@@ -75,14 +80,16 @@ public enum RegistryProblem implements ProblemCode {
                     + " s), so the maximum is used.",
             "Shorten the timeouts.")),
     HSTS_SUBDOMAINS_NOT_ALLOWED(ignored(
-            "{source} sets hsts.include-subdomains but is not allowed to serve all the subdomains" + " that this would affect, so the HSTS header is sent without includeSubDomains.",
+            "{source} sets hsts.include-subdomains but is not allowed to serve all the subdomains"
+                    + " that this would affect, so the HSTS header is sent without includeSubDomains.",
             "Remove include-subdomains.")),
     PATH_IS_PATTERN(leftOut(
             "{source} claims the pattern {pattern}, but paths are plain prefixes. Its endpoint is left out.",
             "Use \"{prefix}\" instead.")),
     PATHS_INVALID(notRouted("{source} claims invalid paths: {paths}.", "Correct the paths.")),
     PATH_RESERVED_FOR_ACME(notRouted(
-            "{source} claims {path}, which is reserved because certificate authorities use it to" + " validate domains.",
+            "{source} claims {path}, which is reserved because certificate authorities use it to"
+                    + " validate domains.",
             "Remove the path, or define it under 'static-backends' on the load balancer.")),
     DOMAINS_INVALID(notRouted("{source} claims invalid domains: {domains}.", "Correct the domains.")),
     DOMAINS_MISSING(leftOut(
@@ -96,7 +103,8 @@ public enum RegistryProblem implements ProblemCode {
             "{source} claims {domains}, which its join token does not allow. The token covers {allowed}.",
             "Use another domain or another token.")),
     DOMAINS_OF_OTHER_TOKEN(notRouted(
-            "{source} claims {domains}, which is reserved by another join token. When two tokens" + " cover a domain, the one that names it more specifically has priority.",
+            "{source} claims {domains}, which is reserved by another join token. When two tokens"
+                    + " cover a domain, the one that names it more specifically has priority.",
             "Join with a token that explicitly lists the domain, or have the other token revoked.")),
     LISTEN_PORT_INVALID(
             notRouted("{source} asks for port {port}, which is not a valid port number.", "Correct listen-port.")),
@@ -106,15 +114,20 @@ public enum RegistryProblem implements ProblemCode {
     LISTEN_PORT_NOT_IN_TOKEN(notRouted(
             "{source} needs port {port}, which its join token does not allow. The token covers {allowed}.",
             "Use another listen-port or another token.")),
-    LISTEN_PORT_REDIRECTS(notRouted("The requested port {port} only redirects to https, so it cannot serve the application.", "")),
+    LISTEN_PORT_REDIRECTS(
+            notRouted("The requested port {port} only redirects to https, so it cannot serve the application.", "")),
     WHOLE_PORT_NOT_IN_TOKEN(notRouted(
-            "{source} offers the application as {protocol}, which needs exclusive use of port" + " {port}. Its join token allows only {domains}, not a whole port.",
+            "{source} offers the application as {protocol}, which needs exclusive use of port"
+                    + " {port}. Its join token allows only {domains}, not a whole port.",
             "Use a token with --ports {port}.")),
     WHOLE_PORT_IS_SHARED(notRouted(
-            "{source} offers the application as {protocol}, which needs exclusive use of port" + " {port}. That port is shared by all domains, and the backend's join token allows" + " only {domains}.",
+            "{source} offers the application as {protocol}, which needs exclusive use of port"
+                    + " {port}. That port is shared by all domains, and the backend's join token allows"
+                    + " only {domains}.",
             "Use a port other than 80 and 443.")),
     TREE_LOOP(leftOut(
-            "{source} is left out, because requests would travel between load balancers in a loop" + " ({path} > here).",
+            "{source} is left out, because requests would travel between load balancers in a loop"
+                    + " ({path} > here).",
             "Remove the 'parents' setting from one of these load balancers.")),
 
     // Invalid names and exceeded limits.
@@ -148,7 +161,8 @@ public enum RegistryProblem implements ProblemCode {
     TOO_MANY_CERTIFICATE_NAMES(error(
             Subject.APPLICATION,
             "A domain of {name} has no certificate",
-            "No certificate is ordered for {domain}, because backends with a join token get only a" + " limited number of certificates, and that limit has been reached.",
+            "No certificate is ordered for {domain}, because backends with a join token get only a"
+                    + " limited number of certificates, and that limit has been reached.",
             "Give each backend its own join token, or configure a certificate file.")),
 
     // Conflicts between backends that announce the same application.
@@ -166,17 +180,22 @@ public enum RegistryProblem implements ProblemCode {
     SETTINGS_DIFFER(warning(
             Subject.APPLICATION,
             "A setting of {name} is not applied",
-            "{source} sets {settings} differently from {other}. All endpoints of an application" + " share these settings, so the values from {other} are used.",
+            "{source} sets {settings} differently from {other}. All endpoints of an application"
+                    + " share these settings, so the values from {other} are used.",
             "Use the same settings everywhere.")),
     FILTERS_DIFFER(leftOut(
-            "{source}{endpoint} is left out, because its filters differ from those of" + " {other}{other-endpoint}. All endpoints of an application must have the same filters.",
+            "{source}{endpoint} is left out, because its filters differ from those of"
+                    + " {other}{other-endpoint}. All endpoints of an application must have the same filters.",
             "Use the same filters in both definitions, or rename one of the applications.")),
     APPLICATION_OF_OTHER_OWNER(leftOut(
-            "{source} is left out, because the application belongs to {owner}. Another backend can" + " add an endpoint only if its join token covers all of the application's domains and ports.",
+            "{source} is left out, because the application belongs to {owner}. Another backend can"
+                    + " add an endpoint only if its join token covers all of the application's domains and ports.",
             "Give the application its own name and domains, or join with a token that covers all"
                     + " domains and ports of the existing application.")),
     SETTINGS_NOT_FOR_TENANT(ignored(
-            "The application is served without the settings of applications/{application}, because" + " it belongs to a tenant, and those settings apply only to the operator's own" + " application of that name.",
+            "The application is served without the settings of applications/{application}, because"
+                    + " it belongs to a tenant, and those settings apply only to the operator's own"
+                    + " application of that name.",
             "If the settings are meant for this tenant, set \"owner\": \"{owner}\" in applications/{application}.")),
     NO_VERSION_MAY_SERVE(error(
             Subject.APPLICATION,
@@ -187,28 +206,44 @@ public enum RegistryProblem implements ProblemCode {
     // Problems with protective filters, such as passwords. An unprotected endpoint is reported with two codes: a remedy
     // (PROTECTED_UNTIL_*) and a cause (PROTECTION_DIFFERS or CONTAINER_*_OLDER).
     PROTECTED_UNTIL_PROMOTED(leftOut("", "To apply this version's filters, run 'scrimp promote {name} {version}'.")),
-    PROTECTED_UNTIL_REMOVED(leftOut("", "If the backends that set the access restrictions are gone for good, lift the" + " restrictions with 'scrimp remove {name}'.")),
+    PROTECTED_UNTIL_REMOVED(leftOut(
+            "",
+            "If the backends that set the access restrictions are gone for good, lift the"
+                    + " restrictions with 'scrimp remove {name}'.")),
     PROTECTION_DIFFERS(leftOut(
-            "{source} is left out, because its filters differ from those that protect the" + " application, so using it could bypass access restrictions.",
+            "{source} is left out, because its filters differ from those that protect the"
+                    + " application, so using it could bypass access restrictions.",
             "Use the same filters, or choose another application name.")),
     CONTAINER_IS_OLDER(leftOut(
-            "{source} is left out, because its filters differ from the access restrictions that a" + " newer container set. Those restrictions stay in force even while the newer container" + " is not running.",
+            "{source} is left out, because its filters differ from the access restrictions that a"
+                    + " newer container set. Those restrictions stay in force even while the newer container"
+                    + " is not running.",
             "Start the newer container, or recreate the older one so that its filters take effect.")),
     CONTAINER_SEEMS_OLDER(leftOut(
-            "{source} is left out, because its filters differ from the access restrictions that a" + " newer container set. Those restrictions stay in force even while the newer container" + " is not running.",
-            "Start the newer container. To use the other container instead, recreate it, but first" + " check its machine's clock, which decides which container counts as newer.")),
+            "{source} is left out, because its filters differ from the access restrictions that a"
+                    + " newer container set. Those restrictions stay in force even while the newer container"
+                    + " is not running.",
+            "Start the newer container. To use the other container instead, recreate it, but first"
+                    + " check its machine's clock, which decides which container counts as newer.")),
     CLOSED_APPLICATION_GONE(closed("Define the application again, or")),
     CLOSED_DEFINITION_INVALID(closed("Correct the definition, or delete it and")),
     ROUTE_WAS_PROTECTED(notRouted(
-            "The route {route} answers 503, so that no other application serves it unprotected." + " Its own application is gone, and had either access restrictions or an" + " unreadable definition.", "")),
+            "The route {route} answers 503, so that no other application serves it unprotected."
+                    + " Its own application is gone, and had either access restrictions or an"
+                    + " unreadable definition.",
+            "")),
     ROUTE_DEFINITION_INVALID(notRouted("The route {route} answers 503, because its definition cannot be used.", "")),
     ROUTE_DOMAIN_UNREADABLE(notRouted(
-            "A domain in the definition could not be read, so it is unclear which site the" + " definition should protect. As a precaution, clients get 503 on every site that it" + " might refer to ({sites}).",
+            "A domain in the definition could not be read, so it is unclear which site the"
+                    + " definition should protect. As a precaution, clients get 503 on every site that it"
+                    + " might refer to ({sites}).",
             "")),
     TOO_MANY_CLOSED_PATHS(warning(
                     Subject.APPLICATION,
                     "The paths of {name} would not stay protected during an outage",
-                    "The load balancer cannot reserve any more protected paths. During an outage of" + " {applications}, another application could therefore serve those paths without their" + " access restrictions.",
+                    "The load balancer cannot reserve any more protected paths. During an outage of"
+                            + " {applications}, another application could therefore serve those paths without their"
+                            + " access restrictions.",
                     "To make room, run 'scrimp remove' for applications that are gone.")
             .withCondition("unrecorded")),
     PORT_OPEN_TO_ALL(warning(
@@ -228,10 +263,12 @@ public enum RegistryProblem implements ProblemCode {
     AUTH_LOGIN_UNUSABLE(
             lockedOut("The 'auth' filter {error}, so clients of {domains} get 503.", "To fix this, {remedy}.")),
     AUTH_NEEDS_HTTP(lockedOut(
-            "The 'auth' filter needs HTTP, but this application uses another protocol. Clients" + " cannot be asked to log in, so their connections are closed.",
+            "The 'auth' filter needs HTTP, but this application uses another protocol. Clients"
+                    + " cannot be asked to log in, so their connections are closed.",
             "Set the protocol to 'http', or exempt the application's domains with an 'unless' condition.")),
     AUTH_CONDITION_READS_SECRET(lockedOut(
-            "A condition tests cookies or passwords that a tenant's application is not allowed to" + " read, so clients get 503.",
+            "A condition tests cookies or passwords that a tenant's application is not allowed to"
+                    + " read, so clients get 503.",
             "Remove the condition on Cookie or Authorization.")),
     PLAIN_HTTP_ON_OTHER_PORT(ignored(
             "The setting plain-http has no effect, because the application is not served at port {port}.",
@@ -248,7 +285,9 @@ public enum RegistryProblem implements ProblemCode {
                     + " redirected to https.",
             "Allow the port on the load balancer.")),
     PLAIN_HTTP_EXPOSES_LOGIN(ignored(
-            "The setting plain-http is ignored, because the operator protects this application" + " with a login or password, which would be sent in clear text. Clients are" + " redirected to https.",
+            "The setting plain-http is ignored, because the operator protects this application"
+                    + " with a login or password, which would be sent in clear text. Clients are"
+                    + " redirected to https.",
             "Remove plain-http.")),
     PLAIN_HTTP_ON_SHARED_HOST(ignored(
             "The setting plain-http does not apply to {domains}, because another owner also has an"
@@ -263,7 +302,8 @@ public enum RegistryProblem implements ProblemCode {
             "that route is reserved for the protected application {holder}.",
             "Use another domain or path, or run 'scrimp remove {holder}' if that application is gone.")),
     ROUTE_WAITS_FOR_STARTUP(lostClaim(
-            "this load balancer has just started, and briefly keeps routes free for the operator's" + " own backends (those with the cluster-secret).",
+            "this load balancer has just started, and briefly keeps routes free for the operator's"
+                    + " own backends (those with the cluster-secret).",
             "Wait a few seconds.")),
     ROUTE_OF_CONSOLE(lostClaim("that is the domain of the console.", "Use another domain.")),
     ROUTE_OF_LOGIN(lostClaim("application {holder} needs that path for a login.", "Use another path.")),
@@ -310,7 +350,8 @@ public enum RegistryProblem implements ProblemCode {
     BACKEND_MISSING(warning(
                     "backend",
                     "The backend on {name} is gone",
-                    "The Scrimp backend process left the cluster unexpectedly. The applications on its" + " machine keep receiving requests as long as they respond.",
+                    "The Scrimp backend process left the cluster unexpectedly. The applications on its"
+                            + " machine keep receiving requests as long as they respond.",
                     "Start its backend process again.")
             .withCondition(Problem.AWAY)),
     BACKEND_UNREACHABLE(warning(

@@ -89,7 +89,8 @@ final class CanaryJudge {
         return left > 0
                 ? new Verdict(
                         Result.UNDECIDED,
-                        "it has performed well over " + canary.requests() + " requests; the next step of the roll-out is in " + left + " s")
+                        "it has performed well over " + canary.requests()
+                                + " requests; the next step of the roll-out is in " + left + " s")
                 : new Verdict(Result.GOOD, "it performed well over " + canary.requests() + " requests");
     }
 

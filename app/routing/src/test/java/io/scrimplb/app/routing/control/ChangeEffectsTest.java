@@ -80,9 +80,8 @@ final class ChangeEffectsTest {
                 .orElseThrow()
                 .handle();
         assertThat(effects("members/" + run, "{'state':'disabled'}"))
-                .contains(
-                        run
-                                + " is a temporary id that changes when the backend restarts, so this setting" + " will then stop applying; use members/web1 for a permanent setting");
+                .contains(run + " is a temporary id that changes when the backend restarts, so this setting"
+                        + " will then stop applying; use members/web1 for a permanent setting");
     }
 
     @Test

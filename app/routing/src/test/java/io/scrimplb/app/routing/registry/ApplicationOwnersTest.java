@@ -199,7 +199,9 @@ class ApplicationOwnersTest {
         assertThat(cluster.problems())
                 .singleElement()
                 .asString()
-                .contains("apply only to the operator's own application of that name", "set \"owner\": \"" + HOST + "\" in applications/blog");
+                .contains(
+                        "apply only to the operator's own application of that name",
+                        "set \"owner\": \"" + HOST + "\" in applications/blog");
 
         cluster.decide("applications", "blog", "{'owner':'" + HOST + "'," + PASSWORD + "}");
 
@@ -295,7 +297,9 @@ class ApplicationOwnersTest {
         assertThat(cluster.problems())
                 .singleElement()
                 .asString()
-                .contains("tenant", "join with a token that " + (name.equals("other") ? "names" : "covers all"));
+                .contains(
+                        "tenant",
+                        "join with a token that " + (name.equals("other") ? "explicitly lists" : "covers all"));
     }
 
     @Test

@@ -238,8 +238,8 @@ class RegistryClusterEventsTest {
         cluster.pass(MemberSource.MISSING_AFTER);
         assertThat(cluster.problems())
                 .hasSize(2)
-                .allMatch(problem ->
-                        problem.contains("The applications on its machine keep receiving requests as long as they respond"));
+                .allMatch(problem -> problem.contains(
+                        "The applications on its machine keep receiving requests as long as they respond"));
         cluster.joinBackends("web1", "web2");
         assertThat(cluster.problems()).isEmpty();
     }

@@ -465,7 +465,8 @@ class RegistryProtectionTest {
         passDays();
         assertThat(ports()).isEmpty();
         assertThat(cluster.problems())
-                .anyMatch(line -> line.contains("To use the other container instead, recreate it") && line.contains("scrimp remove admin"));
+                .anyMatch(line -> line.contains("To use the other container instead, recreate it")
+                        && line.contains("scrimp remove admin"));
 
         remove("lb", "admin");
         assertThat(ports()).containsExactly(3000);
@@ -590,7 +591,8 @@ class RegistryProtectionTest {
 
         assertThat(ports()).isEmpty();
         assertThat(cluster.problems())
-                .anyMatch(line -> line.contains("restrictions that a newer container set") && line.contains("scrimp remove"));
+                .anyMatch(line ->
+                        line.contains("restrictions that a newer container set") && line.contains("scrimp remove"));
         remove("lb", "admin");
         assertThat(ports()).containsExactly(3001);
     }
@@ -632,7 +634,8 @@ class RegistryProtectionTest {
         cluster.backend("one", container(ALLOW, null, 3000, 10_000)).registry.spec();
 
         assertThat(run(newContainer(OTHER_ALLOW, 3001, 2_860, 10_060))).isEmpty();
-        assertThat(cluster.problems()).anyMatch(line -> line.contains("recreate it, but first check its machine's clock"));
+        assertThat(cluster.problems())
+                .anyMatch(line -> line.contains("recreate it, but first check its machine's clock"));
 
         assertThat(run(newContainer(OTHER_ALLOW, 3002, 10_120, 10_120))).containsExactly(3002);
     }

@@ -123,8 +123,9 @@ class RegistryTokenTest {
         assertThat(cluster.problems())
                 .singleElement()
                 .asString()
-                .endsWith(
-                        " offers the application as tcp, which needs exclusive use of port 8500." + " Its join token allows only *.example.com, not a whole port." + " Hint: Use a token with --ports 8500.");
+                .endsWith(" offers the application as tcp, which needs exclusive use of port 8500."
+                        + " Its join token allows only *.example.com, not a whole port."
+                        + " Hint: Use a token with --ports 8500.");
     }
 
     @Test

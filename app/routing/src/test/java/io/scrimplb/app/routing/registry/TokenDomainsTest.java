@@ -35,8 +35,9 @@ final class TokenDomainsTest {
         assertThat(cluster.registry.spec().upstreams())
                 .noneMatch(upstream -> upstream.name().equals("blog@" + BLOG));
         assertThat(cluster.problems())
-                .anyMatch(line ->
-                        line.contains(BLOG + ", which is reserved by another join token. When two tokens cover a domain," + " the one that names it more specifically has priority"));
+                .anyMatch(line -> line.contains(
+                        BLOG + ", which is reserved by another join token. When two tokens cover a domain,"
+                                + " the one that names it more specifically has priority"));
 
         cluster.registry.tokenDomains(Set.of(ALL));
         assertThat(cluster.membersAt(BLOG)).containsExactly("wide");

@@ -48,7 +48,8 @@ public final class UnixSockets {
     private static final long RETRY_MILLIS = 70;
 
     private static final String CHANGING =
-            "the socket's parent directories keep changing, so its location cannot be verified;" + " put the socket directly in a directory listed in allowed-dirs";
+            "the socket's parent directories keep changing, so its location cannot be verified;"
+                    + " put the socket directly in a directory listed in allowed-dirs";
 
     /**
      * The Docker and Podman sockets. Access to them amounts to root access, so they must never be exposed to clients by
@@ -132,7 +133,10 @@ public final class UnixSockets {
         for (Path engine : engines) {
             if (!engines.contains(socket) && Files.exists(engine) && real.equals(engine.toRealPath())) {
                 throw new FileSystemException(
-                        null, null, "a symbolic link points to the socket of the container engine, which must not be" + " exposed to clients");
+                        null,
+                        null,
+                        "a symbolic link points to the socket of the container engine, which must not be"
+                                + " exposed to clients");
             }
         }
     }
