@@ -72,7 +72,6 @@ class ControlCodecTest {
                 .isInstanceOf(ControlMessage.Welcome.class);
     }
 
-    /** Another minor version of JGroups would end this, so it has to wait for 2.0. */
     @Test
     void aMemberThatMayForwardAForgedScriptContextCannotJoin() {
         ProtocolVersions older = new ProtocolVersions(3, 3, ProtocolVersions.OWN.stream());
@@ -80,6 +79,7 @@ class ControlCodecTest {
         assertThat(ProtocolVersions.OWN.compatibleWith(older)).isFalse();
     }
 
+    /** Another minor version of JGroups would end this, so it has to wait for 2.0. */
     @Test
     void aMemberOfTheFirstReleaseCanJoin() throws Exception {
         var hello = (ControlMessage.Hello)
