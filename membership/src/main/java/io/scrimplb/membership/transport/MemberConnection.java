@@ -231,7 +231,10 @@ final class MemberConnection {
         if (!closed()) {
             // A load balancer normally finds its own address among the seeds.
             if (reason != RefusalReason.ITSELF) {
-                report(reason == RefusalReason.OTHER_VERSION ? "it uses another version of the cluster protocol; update the older of the two members" : "refused: " + reason.label());
+                report(
+                        reason == RefusalReason.OTHER_VERSION
+                                ? "it uses another version of the cluster protocol; update the older of the two members"
+                                : "refused: " + reason.label());
             }
             closeAfter(new ControlMessage.Refused(reason, detail));
         }

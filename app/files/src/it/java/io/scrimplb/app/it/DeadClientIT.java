@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.testing.Part;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,11 +28,14 @@ class DeadClientIT {
                 - {name: videos, domains: videos.test, listen-port: 8080, files: '%s'}
             """;
 
+    private static final String NGHTTP = "nghttp --window-bits=14 -H :authority:videos.test";
+
     /** curl fills the TCP window. With nghttp's small HTTP/2 window, the TCP connection is idle instead. */
     private static final List<String> CLIENTS = List.of(
             "curl -s --noproxy * --http1.1 -H Host:videos.test",
             "curl -s --noproxy * --http2-prior-knowledge -H Host:videos.test",
-            "nghttp --window-bits=14 -H :authority:videos.test");
+            NGHTTP,
+            NGHTTP);
 
     @RegisterExtension
     final Rig rig = new Rig();
@@ -44,6 +48,7 @@ class DeadClientIT {
     @Test
     void aDeadClientReleasesItsSocketsAndFilesWhileALiveClientKeepsThem() throws Exception {
         Rig.find("nghttp", "nghttp2-client");
+        Rig.find("nft", "nftables");
         fabric = rig.closing(Fabric.createOrSkip());
         fabric.host("lb", 1);
         fabric.host("live", 2);
@@ -54,12 +59,24 @@ class DeadClientIT {
         Waiting.until("the port is open", () -> !sockets("sport", "8080").isBlank());
         List<Process> live = pauseDownloads("live", Files.write(root.resolve("live.mp4"), new byte[SIZE]));
         Path abandoned = Files.write(root.resolve("dead.mp4"), new byte[SIZE]);
-        pauseDownloads("dead", abandoned);
+        List<Process> dead = pauseDownloads("dead", abandoned);
         Waiting.until(
                 "a long pause has begun",
-                () -> sockets("dst", fabric.address(3)).contains("keepalive"));
+                () -> sockets("dst", fabric.address(3))
+                                .lines()
+                                .filter(line -> line.contains("keepalive"))
+                                .count()
+                        >= 2);
         assertThat(descriptors(abandoned)).isEqualTo(CLIENTS.size());
 
+        // TCP keepalive closes an idle connection, but not one with unacknowledged data. To test both cases, the last
+        // client asks for more data, which never reaches it.
+        fabric.dropFrom("dead", 1);
+        InputStream resumed = dead.get(dead.size() - 1).getInputStream();
+        resumed.readNBytes(resumed.available());
+        Waiting.until(
+                "data is being retransmitted",
+                () -> sockets("dst", fabric.address(3)).contains("timer:(on,"));
         fabric.isolate("dead");
 
         Duration noticed = Waiting.until(
@@ -68,6 +85,7 @@ class DeadClientIT {
         Waiting.until("all files are closed", () -> descriptors(abandoned) == 0);
         Waiting.until(
                 "the kernel has freed the sockets",
+                Duration.ofSeconds(5),
                 () -> sockets("dst", fabric.address(3)).isBlank());
         for (Process download : live) {
             assertThat(download.getInputStream().transferTo(OutputStream.nullOutputStream()))
