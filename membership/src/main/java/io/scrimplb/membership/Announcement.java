@@ -34,8 +34,8 @@ public record Announcement(
     }
 
     /**
-     * Creates a possibly incomplete announcement. If an application is missing from the list, load balancers do not
-     * assume that it was removed on purpose.
+     * Creates an announcement that does not claim to list all of the backend's applications. Load balancers therefore
+     * do not take the absence of an application to mean that it was deliberately removed.
      */
     public Announcement(
             long revision,
@@ -62,10 +62,10 @@ public record Announcement(
     }
 
     /**
-     * Returns a copy with a different address and tunnel mode.
+     * Returns a copy with the given address, applications and tunnel mode.
      *
-     * @param same the applications for the copy. If any of the original applications are missing, the copy is marked as
-     *     incomplete
+     * @param same this announcement's applications, possibly modified or filtered. If some were filtered out, the copy
+     *     is marked as incomplete
      */
     public Announcement via(@Nullable String address, List<Application> same, TunnelMode mode) {
         return new Announcement(

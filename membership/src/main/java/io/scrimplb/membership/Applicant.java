@@ -8,7 +8,7 @@ import java.util.Optional;
  * contains only facts verified by the TLS handshake.
  *
  * @param publicKey the machine's public key, as text
- * @param token the machine's join token; empty if no accepted cluster secret has signed it
+ * @param token the machine's join token; present only if the token was signed with a secret that this cluster accepts
  */
 public record Applicant(String publicKey, Optional<Token> token) {
     /**

@@ -62,12 +62,14 @@ public record ApplicationOptions(
     }
 
     /**
-     * Identifies the content behind an application, such as a directory or a Unix socket. To enforce access rules, a
-     * load balancer must know when different URLs lead to the same content.
+     * Identifies what an application serves, such as a directory or a Unix socket. A load balancer uses this to detect
+     * that different URLs lead to the same content, so that an access rule on one URL cannot be bypassed through
+     * another.
      *
      * @param id an opaque ID, which is equal for applications with the same content
-     * @param substitutes the index files and the fallback file, with at most {@link #MAX_SUBSTITUTES} elements
-     * @param rewrites how child load balancers rewrite paths, or null if they do not
+     * @param substitutes the files that may be served in place of the requested path, namely the index files and the
+     *     fallback file; at most {@link #MAX_SUBSTITUTES}
+     * @param rewrites how child load balancers rewrite paths on the way to the content, or null if they do not
      * @param scripts whether the content is a directory in which scripts are run
      */
     public record Content(

@@ -4,18 +4,19 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A load balancer's report on an application's traffic. Backends use these reports for deploys and for putting idle
- * applications to sleep.
+ * A report on an application's traffic, sent by a load balancer to a backend. The backend uses it for deploys and for
+ * putting idle applications to sleep.
  *
  * @param waiting the number of queued requests and TCP sessions
- * @param activity a value that changes whenever the backend's endpoints start or finish a request or session
- * @param versions the state of each version; filled in only for {@link HoldMode#CANARY} and {@link HoldMode#SWITCH}
+ * @param activity a value that changes whenever that backend's endpoints start or finish a request or session
+ * @param versions the state of each version of the application; filled in only during a deploy that uses {@link
+ *     HoldMode#CANARY} or {@link HoldMode#SWITCH}
  */
 public record ApplicationUsage(
         int waiting, long activity, List<OfEndpoint> endpoints, Map<String, VersionState> versions) {
     /**
-     * Maximum number of concurrent deploys per backend. For any further deploys, load balancers neither report versions
-     * nor probe endpoints.
+     * Maximum number of concurrent deploys that a load balancer assists for one backend. It assists a deploy by
+     * reporting the state of each version and by probing the endpoints.
      */
     public static final int MAX_DEPLOYS = 32;
 
@@ -39,7 +40,7 @@ public record ApplicationUsage(
     /** The rollout state of a version at the load balancer. */
     public enum VersionState {
         CURRENT,
-        /** The version recently lost its endpoints. If they return, it becomes the current version again. */
+        /** The version was current until it recently lost its endpoints. If they return, it becomes current again. */
         RECENT,
         /** Another version was promoted, or an operator has put this version on hold. */
         REPLACED,

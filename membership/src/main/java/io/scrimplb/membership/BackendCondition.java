@@ -4,10 +4,11 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The runtime state of a backend and its applications. Unlike an {@link Announcement}, it changes often, may get lost,
- * and does not affect routes.
+ * A message in which a backend reports its runtime state. Unlike an {@link Announcement}, it is sent often, may get
+ * lost, and does not affect routes.
  *
- * <p>To refer to a single endpoint, use its {@link Application#identity()} in place of an application name.
+ * <p>Wherever the message lists applications, an entry is either an application name or the {@link
+ * Application#identity()} of a single endpoint.
  *
  * @param drain present while anything is draining. Load balancers respond with a {@link DrainProgress}
  * @param notReady the applications with a failing local health check, or with a missing directory or socket

@@ -6,12 +6,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A summary of the endpoints of one application version. A child load balancer sends these summaries to its parents.
+ * Only the healthiest endpoints are included: if any are fit, for example, the others are left out.
  *
  * @param path the longest chain of load balancers between an endpoint and the child, ending with the child; 1 to 16
  *     names of up to 80 visible characters
- * @param endpoints the number of endpoints behind the child, 1 to 1,000,000
- * @param weight the total weight of the endpoints, 0 to 1,000,000,000
- * @param state the best state of any endpoint. The count and weight include only endpoints in this state
+ * @param endpoints the number of included endpoints, 1 to 1,000,000
+ * @param weight the total weight of the included endpoints, 0 to 1,000,000,000
+ * @param state the state of the included endpoints
  * @param tenant the rights of the application's tenant, or null if the application belongs to the child's operator
  */
 public record Branch(
@@ -25,8 +26,8 @@ public record Branch(
     public enum State {
         FIT,
         /**
-         * The endpoints may have failed and should be avoided. Traffic does not switch to another application version
-         * until the state is {@code STOPPED}.
+         * The endpoints may have failed, so other endpoints of the same version are preferred. Unlike {@code STOPPED},
+         * this state does not cause a failover to another version.
          */
         DOUBTED,
         STOPPED;

@@ -8,8 +8,8 @@ import java.util.stream.Stream;
 /**
  * The domains, ports and addresses that a member's certificate allows its applications to use.
  *
- * <p>{@link #UNLIMITED} is reserved for members with the cluster secret. A join token without restrictions differs by
- * listing the ports 1-65535.
+ * <p>Only members with the cluster secret have {@link #UNLIMITED}, in which all three lists are empty. To be
+ * distinguishable from them, a join token without restrictions explicitly lists the ports 1-65535.
  *
  * @param domains the allowed domains in lower case; empty or {@code *} to allow all. {@code *.example.com} allows all
  *     subdomains. If domains are restricted, catch-all applications are not allowed
@@ -99,16 +99,17 @@ public record Claims(List<String> domains, List<PortRange> ports, List<AddressRa
     /**
      * Returns whether an application may take a whole port for raw TCP or UDP.
      *
-     * <p>If the token restricts domains, it must list the port explicitly. Such a token never allows ports 80 and 443,
-     * because they carry other domains' traffic and certificate challenges.
+     * <p>The application would receive the port's traffic for every domain. A join token that is restricted to certain
+     * domains must therefore list the port explicitly. Ports 80 and 443 are denied to such a token even if it lists
+     * them, because they carry other domains' traffic and certificate challenges.
      */
     public boolean allowsWholePort(int port) {
         return allowsPort(port) && (allowsDomain(ANY_DOMAIN) || (namesPorts() && port != 80 && port != 443));
     }
 
     /**
-     * Returns whether the member may announce endpoints at the given address, in addition to its own. Always true for
-     * unlimited claims.
+     * Returns whether the member may announce an endpoint at the given address. This check is needed only for addresses
+     * other than the member's own. Always true if the member's rights are unlimited.
      */
     public boolean allowsAddress(InetAddress address) {
         return unlimited() || addresses.stream().anyMatch(range -> range.contains(address));

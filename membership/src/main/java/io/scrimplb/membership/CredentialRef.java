@@ -5,13 +5,18 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Identifies a credential, so that its members and applications can be found when it is revoked. Not secret.
+ * A non-secret reference to a credential. When the credential is revoked, the reference is used to find the members
+ * that authenticated with it, and their applications.
  *
- * @param id 32 hex digits. Processes share an id if they use the same token or run on the same invited machine
+ * @param id the credential's ID, as 32 hex digits. Several processes can use one credential, by joining with the same
+ *     token or running on the same invited machine
  * @param authority the fingerprint of the cluster's CA, as 16 hex digits
  */
 public record CredentialRef(String id, String authority) {
-    /** The absence of a credential, used in clusters without a secret and for callers without their own token. */
+    /**
+     * A placeholder for when there is no credential to refer to, because the cluster has no secret or no token was
+     * issued to the client in question.
+     */
     public static final CredentialRef NONE = new CredentialRef("", "");
 
     private static final Pattern ID = Pattern.compile("[0-9a-f]{32}");

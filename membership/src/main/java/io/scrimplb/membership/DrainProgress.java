@@ -6,13 +6,15 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * A load balancer's response to a {@link DrainRequest}.
+ * A load balancer's response to a backend's {@link DrainRequest}.
  *
- * @param number the number of the drain request
+ * @param number the sequence number of the request being answered
  * @param inFlight the number of open requests, WebSockets and TCP sessions for each draining application or endpoint.
  *     Zero counts are omitted
- * @param needed the applications for which the draining backend is the only option. They keep getting requests
- * @param unreachable the load balancers that left without notice and may still be sending requests
+ * @param needed the applications whose requests still go to the draining backend, because no other backend can serve
+ *     them
+ * @param unreachable other load balancers that dropped out of the cluster without notice and may still be sending
+ *     requests to the backend
  * @param usage traffic details for each draining or paused application, by name
  */
 public record DrainProgress(

@@ -7,18 +7,21 @@ package io.scrimplb.membership;
 public enum HoldMode {
     /** Requests are routed normally. The backend wants to know when the application is idle. */
     WATCH,
-    /** Requests are routed normally. The load balancers' reports include the rollout state of each version. */
+    /**
+     * The backend is following a canary rollout. The load balancers route requests normally, and tell the backend the
+     * state of each version.
+     */
     CANARY,
     /**
-     * A deployment is waiting for the load balancers to report the state of each version. Meanwhile, the load balancers
-     * route requests normally and test whether they can reach the backend's standby endpoints (weight 0).
+     * The backend is switching the application to new endpoints. Load balancers route requests normally and report the
+     * rollout state of each version. They also test whether they can reach the backend's standby endpoints (weight 0).
      */
     SWITCH,
     /** New requests go to the endpoints of other backends, or wait if there are none. */
     PAUSE,
     /**
-     * The application is asleep. New requests go to other backends, or wait if there are none. A waiting request makes
-     * the backend start the application.
+     * The backend has stopped the application because it was idle. New requests go to other backends. If there are
+     * none, the requests wait, which prompts this backend to start the application again.
      */
     SLEEP,
     /** The backend could not start the application. New requests go to other backends, or else get 503. */

@@ -8,18 +8,23 @@ package io.scrimplb.membership;
 public record Inquiry(long number, Question question, Application application) {
     /** What the member wants to know. */
     public enum Question {
-        /** Asks what would happen if the member added the application, or updated it if it already exists. */
+        /**
+         * Asks for a dry run of adding the application. If the application already exists, the dry run updates it
+         * instead.
+         */
         ADDING,
         /**
-         * Asks what would happen if the member removed the application permanently and unblocked its paths. See {@link
-         * #REOPENING}.
+         * Asks for a dry run of removing the application permanently. Paths that had access filters normally stay
+         * blocked after a removal, but the dry run assumes that they are unblocked with {@link #REOPENING}.
          */
         REMOVING,
         /**
-         * Asks the load balancer to unblock the paths of a removed application. Without this request, paths that had
-         * access filters stay blocked. The answer describes the resulting state.
+         * Asks the load balancer to unblock the paths of a removed application. Paths that had access filters stay
+         * blocked after their application disappears, so that an unprotected application cannot serve them. The answer
+         * describes the resulting state.
          *
-         * <p>If the member knows only the application's name, it sends a placeholder; see {@link Application#closed}.
+         * <p>If the member no longer has the application's definition, the inquiry carries a placeholder with the same
+         * name; see {@link Application#closed}.
          */
         REOPENING,
         /** Asks whether and where the application is served. */

@@ -8,8 +8,8 @@ import java.util.Optional;
  * A member's permissions, address and credential. These facts come from the authenticated connection, so the member
  * cannot forge them.
  *
- * <p>A tenant's address counts as unknown if we reached the tenant through a local port. That port might be forwarded
- * to another machine.
+ * <p>If we reached a tenant's member by connecting to a port on our own machine, its address is left empty. The port
+ * might be forwarded elsewhere, so the connection does not prove where the member runs.
  *
  * @param claims the restrictions in the member's certificate. {@link Claims#UNLIMITED} if the member knows the cluster
  *     secret or the cluster is unsecured

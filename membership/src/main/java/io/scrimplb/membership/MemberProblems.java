@@ -12,7 +12,8 @@ import java.util.stream.Collectors;
  * The problems that a member reports to the load balancers. The constructor sanitizes and truncates all text.
  *
  * @param problems all problems on the member's machine
- * @param targets the directory or socket behind each port that the member serves itself
+ * @param targets for each port that the member has opened to serve a local directory or Unix socket, the path of that
+ *     directory or socket
  * @param engineOutage whether the container engine is unresponsive. If so, the member may not know about all its
  *     containers
  */
@@ -37,7 +38,7 @@ public record MemberProblems(List<Entry> problems, Map<Integer, String> targets,
      *
      * @param kind the type of the affected object, such as {@code application}
      * @param name the name of the affected object; may be empty
-     * @param endpoint the name of the endpoint that is not listening; empty for other kinds of problem
+     * @param endpoint if the problem is that an endpoint is not listening, that endpoint's name; otherwise empty
      * @param error whether the problem causes failed requests or a security exposure
      */
     public record Entry(

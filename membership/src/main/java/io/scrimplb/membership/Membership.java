@@ -14,10 +14,11 @@ public interface Membership extends MessageSender, AutoCloseable {
     boolean joined();
 
     /**
-     * Checks whether this member seems to be cut off from its cluster. For example, a seed address may not be
-     * answering. Call this only while the view has no other members. Does not block.
+     * Explains why this member is alone in its cluster view, for example because a seed address does not answer. Call
+     * this only while the view has no other members. Does not block.
      *
-     * @return a one-line explanation for the operator, or empty if the seeds show that there are no other members
+     * @return a one-line explanation for the operator, or empty if nothing is wrong because the seed list shows that
+     *     this is the only member
      */
     Optional<ClusterProblem> whyIsolated();
 
@@ -36,11 +37,11 @@ public interface Membership extends MessageSender, AutoCloseable {
      * Announces this member's applications to the load balancers. Does not block. Invalid applications are omitted and
      * reported through {@link MembershipEvents#problemFound}.
      *
-     * <p>If the content has changed but the revision number has not, the number is incremented automatically. If the
-     * number has decreased, the announcement is ignored.
+     * <p>Each announcement has a revision number. An announcement with a lower number than the previous one is ignored.
+     * If it has the same number but different content, this method increments the number.
      *
-     * <p>A load balancer must call this once even if it has no applications, because its peers wait for the
-     * announcement.
+     * <p>Load balancers can host applications too, and wait for each other's announcements. A load balancer must
+     * therefore call this method at least once, even if it hosts none.
      */
     void announce(Announcement announcement);
 
@@ -56,10 +57,10 @@ public interface Membership extends MessageSender, AutoCloseable {
     void report(String backendId, List<String> problems);
 
     /**
-     * Sends this backend's load, health and drain state to all current and future load balancers. If this member is
-     * also a load balancer, it gets the report too. Does not block.
+     * Reports this member's load, health and drain state to all load balancers, including those that join later. A load
+     * balancer that calls this for its own applications also receives its own report. Does not block.
      *
-     * <p>Changes in load are sent at most once a second. Other changes are sent immediately, up to four times a second.
+     * <p>Reports are limited to four per second, or to one per second if only the load has changed.
      */
     void condition(BackendCondition condition);
 
@@ -91,10 +92,8 @@ public interface Membership extends MessageSender, AutoCloseable {
     void answer(String memberId, Placement placement);
 
     /**
-     * Returns the address at which another member was actually reached. On a dual-stack host, for example, it may
-     * differ from {@link Member#address}.
-     *
-     * <p>Only addresses from the seed list are returned, because any other address might belong to a relay.
+     * Returns the address from the seed list at which {@code other} was reached, or empty if it was not reached at a
+     * seed address. The result can differ from {@link Member#address}, for example on a dual-stack host.
      */
     default Optional<InetAddress> seedAddress(Member other) {
         return Optional.empty();

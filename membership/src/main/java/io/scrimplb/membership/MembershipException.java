@@ -10,7 +10,10 @@ public final class MembershipException extends Exception {
     public enum Reason {
         /** The cluster port is in use, or this user may not bind it. */
         PORT_TAKEN,
-        /** The bind address is public, a wildcard, or not on this machine. */
+        /**
+         * The bind address does not belong to this machine, or it would expose a cluster that has no secret because it
+         * is a public or wildcard address.
+         */
         ADDRESS_REFUSED,
         /** Any other cause; see the message. */
         FAILED

@@ -8,11 +8,12 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An endpoint that is more than a port on the backend: either a container or a configured address.
+ * Identifies an endpoint that is a container or an explicitly configured address, as opposed to a plain port on the
+ * backend's own machine.
  *
  * @param name the container name or configured address, for display. Unique within the application; 1 to {@link
  *     #MAX_NAME_CHARS} letters, digits or {@code . _ - : [ ]}
- * @param host an IP address, or null for the backend's address. The configuration also allows a host name
+ * @param host an IP address (or, in the configuration, a host name); null for the backend's address
  * @param network the network to which the address is local, such as a container network; null if the address is valid
  *     everywhere
  * @param createdMillis when the container was created, in epoch milliseconds on the backend's clock; 0 if the endpoint
@@ -32,8 +33,9 @@ public record NamedEndpoint(
     public static final int MAX_NAME_CHARS = 100;
 
     /**
-     * A container counts as new up to this age. We trust only the creation times of new containers, because over a
-     * longer period the backend's clock may have been changed or paused.
+     * The maximum age at which a container counts as new. A load balancer calculates when a container was created from
+     * the age that the backend reports. Only a small age is reliable, because over a longer period the backend's clock
+     * may have been changed or paused.
      */
     private static final Duration MAX_NEW_AGE = Duration.ofMinutes(10);
 
@@ -67,8 +69,8 @@ public record NamedEndpoint(
         if (createdMillis <= 0 || ageMillis < 0) {
             return new NamedEndpoint(name, host, network, createdMillis, 0, false, closed);
         }
-        // Truncate the offset between the two clocks to whole seconds. Otherwise, varying network delay would make
-        // every repeated announcement look like a change.
+        // The measured offset between the two clocks includes the network delay, which varies. Truncate it to whole
+        // seconds, so that a repeated announcement normally yields the same time and does not look like a change.
         long observed = createdMillis + (receivedMillis - sentMillis) / 1000 * 1000;
         return new NamedEndpoint(
                 name, host, network, createdMillis, observed, ageMillis <= MAX_NEW_AGE.toMillis(), closed);

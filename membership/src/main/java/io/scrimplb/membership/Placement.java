@@ -10,8 +10,8 @@ import java.util.List;
  * @param urls the application's URLs; empty unless the application is being served
  * @param notes one-line notes for the user, including any reasons for a rejection
  * @param takesAway one-line warnings about how the change would affect clients
- * @param letsIn whether a removal would unblock endpoints. Endpoints are blocked if their access filters differ from
- *     the application's
+ * @param letsIn whether the removal would lift the application's old access restrictions, so that endpoints excluded
+ *     for having different filters would start to receive requests
  */
 public record Placement(
         long number, State state, List<String> urls, List<String> notes, List<String> takesAway, boolean letsIn) {
@@ -20,8 +20,8 @@ public record Placement(
         /** The application has no conflicts but is not served yet. */
         FREE,
         /**
-         * The change has no conflicts, but needs the user's confirmation because of the effects listed in {@code
-         * takesAway}.
+         * The application does not conflict with any other, but the user must first accept the side effects of serving
+         * it. They are listed in {@code takesAway}.
          */
         TO_CONFIRM,
         SERVED,

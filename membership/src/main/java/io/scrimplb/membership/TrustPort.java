@@ -35,7 +35,8 @@ public interface TrustPort {
     /**
      * The credential with which a member authenticated, and what it permits.
      *
-     * @param claims {@link Claims#UNLIMITED} for a member with the secret
+     * @param claims the domains, ports and addresses that the member may use; {@link Claims#UNLIMITED} if it knows the
+     *     cluster secret
      */
     record Proof(CredentialRef credential, Claims claims) {}
 

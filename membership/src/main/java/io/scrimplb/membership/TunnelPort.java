@@ -13,17 +13,17 @@ public interface TunnelPort {
     /**
      * Starts accepting tunnels on a load balancer.
      *
-     * <p>Each tunnel is handed over as an NIO channel that has only a TLS handler. The channel is not reading and is
-     * not registered with an event loop. The peer has been authenticated, but it might not be in the cluster, and its
-     * token might no longer be valid.
+     * <p>Each tunnel is passed to {@code taker} as an NIO channel that has only a TLS handler, is not reading, and is
+     * not registered with an event loop. The handshake proves only who the peer is. It does not prove that the peer is
+     * currently a cluster member, or that its token is still valid.
      *
      * @param taker called with the peer's id (see {@link #holder}) and the channel; must not block
      */
     void accept(BiConsumer<String, Channel> taker);
 
     /**
-     * Returns a member's ID for use on tunnel connections. The first bit of a member ID encodes the role. Tunnel
-     * handshakes do not verify roles, so that bit is cleared.
+     * Returns the ID by which a member is known on tunnel connections. This is its member ID with the first bit
+     * cleared. That bit distinguishes load balancers from backends, which a tunnel handshake does not verify.
      */
     static String holder(Member member) {
         if (member.role() == Role.BACKEND) {
@@ -34,8 +34,8 @@ public interface TunnelPort {
     }
 
     /**
-     * Returns the address at which a backend should connect to a load balancer. It may differ from the advertised
-     * address.
+     * Returns the address to which this backend should open a tunnel. Use it instead of the address that the load
+     * balancer advertises to the cluster, since the two may differ.
      */
     InetSocketAddress addressOf(Member loadBalancer);
 

@@ -51,8 +51,9 @@ final class BackgroundTrials implements VersionProbes {
     private static final long WATCH_MILLIS = 500;
 
     /**
-     * How long a probe waits for a response. The timeout is generous because a busy application may have to finish a
-     * client's request before it answers the probe. New requests go to other endpoints in the meantime.
+     * How long a probe waits for a response. A busy application may have to finish a client's request before it answers
+     * the probe, so the timeout is generous. The wait does not delay new requests, because they avoid the suspect
+     * endpoint.
      */
     private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(10);
 
@@ -140,8 +141,8 @@ final class BackgroundTrials implements VersionProbes {
     }
 
     /**
-     * Schedules the next check of an endpoint that has overdue requests. Checking stops when no requests are overdue or
-     * the endpoint has been removed.
+     * Schedules another look at an endpoint that is late in answering requests, to find out whether it is hung. Does
+     * nothing if the endpoint has caught up or has been removed.
      */
     private void watch(Upstream upstream, Endpoint endpoint) {
         if (!endpoint.state().retired() && !endpoint.state().health().stall().endWatch()) {
@@ -241,8 +242,9 @@ final class BackgroundTrials implements VersionProbes {
 
     private void eject(Upstream upstream, Endpoint endpoint, EjectionReason reason) {
         EndpointHealth health = endpoint.state().health();
-        // Eject the endpoint only if enough others can take its traffic. Standby versions do not count when the reason
-        // is ERRORS, because errors do not trigger a failover.
+        // Eject the endpoint only if enough others can take its traffic. Normally this includes the endpoints of
+        // standby versions, to which the proxy can fail over. It never fails over because of error responses, so for
+        // ERRORS only the serving versions count.
         List<Endpoint> others = reason == EjectionReason.ERRORS ? upstream.admitted() : upstream.endpoints();
         List<EndpointHealth> all = others.stream()
                 .filter(one -> one.weight() > 0)
@@ -294,8 +296,9 @@ final class BackgroundTrials implements VersionProbes {
                     } else {
                         ejection.trialFailed(loop.now());
                         if (result.kind() == CheckResult.Kind.REFUSED && !reason.unreachable()) {
-                            // The connection was refused, so the application has exited. Recording this ensures that
-                            // the application gets no requests after its restart until it passes a health check.
+                            // The endpoint was ejected for another reason, but now it refuses connections, so the
+                            // application has exited. Record that too, so that the application must pass a health check
+                            // after it restarts.
                             trials.failed(upstream, endpoint, Outcome.REFUSED, loop.now());
                         }
                     }

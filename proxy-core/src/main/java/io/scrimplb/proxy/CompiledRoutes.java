@@ -113,8 +113,8 @@ final class CompiledRoutes {
         for (String host : differentHosts(wanted, routes)) {
             hosts.put(host, new ArrayList<>(1));
         }
-        // Always recompile hosts that have invalid routes. Their compiled form is incomplete, so other hosts must not
-        // reuse it.
+        // Treat hosts with invalid routes as changed. The compiled routes of an unchanged host can be reused by other
+        // hosts, which must not happen when some of those routes failed to compile.
         problems.keySet().forEach(host -> hosts.computeIfAbsent(host, name -> new ArrayList<>(1)));
         Set<String> changedListeners = listenersOnlyOneHas(httpListeners);
         if (!changedUpstreams.isEmpty() || !changedListeners.isEmpty()) {
@@ -152,13 +152,15 @@ final class CompiledRoutes {
             beforeEnd--;
             afterEnd--;
         }
-        // String keys keep the hash maps fast even if an attacker chooses names with colliding hashes.
+        // Key these maps by host name. Strings are Comparable, so HashMap can store colliding keys in a tree and stays
+        // fast even if an attacker chooses names with the same hash.
         Map<String, List<RouteSpec>> removed = new HashMap<>();
         Map<String, List<RouteSpec>> added = new HashMap<>();
         int old = start;
         int now = start;
-        // Each host's routes are collected from its first difference on. This works for lists in any order, but is
-        // fastest if they are sorted by host.
+        // Walk through both lists, skipping equal routes. Once a host has had a mismatch, collect all its remaining
+        // routes for the comparison below. This works for lists in any order, but is fastest if they are sorted by
+        // host.
         while (old < beforeEnd && now < afterEnd) {
             RouteSpec route = before.get(old);
             if (Objects.equals(route, after.get(now))

@@ -95,7 +95,10 @@ final class CompiledSpec {
         this.problems = List.copyOf(problems);
     }
 
-    /** Returns an empty compiled spec. Specs derived from it sign sticky cookies with a publicly known default key. */
+    /**
+     * Returns an empty compiled spec that is not meant for real traffic. Specs derived from it sign sticky cookies with
+     * a fixed key that is not secret.
+     */
     static CompiledSpec empty(int loops, TlsContextFactory tlsContexts) {
         return empty(loops, tlsContexts, EndpointTokens.OPEN, List.of(), address -> Optional.empty());
     }

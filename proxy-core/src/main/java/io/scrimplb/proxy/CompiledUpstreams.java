@@ -45,8 +45,8 @@ final class CompiledUpstreams {
     private final Map<String, Upstream> byName;
 
     /**
-     * Caches the results of slow {@code equals} calls. Maps an upstream's name to a spec that is known to equal the
-     * compiled spec. Updates usually pass the same spec object again, so comparing references is enough.
+     * Maps an upstream's name to a spec object that we have already compared with the compiled spec and found equal. If
+     * the next update passes that same object, as it usually does, the slow {@code equals} call can be skipped.
      */
     private final Map<String, UpstreamSpec> equalSpecs;
 

@@ -38,8 +38,8 @@ record HostRoutes(List<RouteSpec> routes) implements Comparable<HostRoutes> {
     }
 
     /**
-     * Hashes only the upstream names. Hashing the paths too would gain little, because hosts with the same upstreams
-     * usually have the same paths.
+     * Hashes the routes by their upstream names alone. Two route lists rarely differ only in their paths, so leaving
+     * the paths out causes few collisions.
      */
     @Override
     public int hashCode() {

@@ -86,11 +86,11 @@ final class ListenerRoutes {
     }
 
     /**
-     * Finds already compiled routes that the changed hosts could reuse. For example, an application's new domain
-     * usually has the same routes as its existing domains. For speed, only hosts that share an upstream with a changed
-     * host are searched.
+     * Finds unchanged hosts whose compiled routes the changed hosts might be able to share. For example, a domain that
+     * was just added to an application usually has the same routes as its other domains. To save time, only hosts that
+     * have an application in common with a changed host are considered.
      *
-     * @return unchanged host names, keyed by their routes
+     * @return a map from a set of routes to an unchanged host that has them
      */
     private Map<HostRoutes, String> models(
             Set<String> changed,

@@ -9,10 +9,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * A cluster member's report on its own endpoints. Reports take effect without reconfiguring the proxy.
  *
- * <p>An upstream is identified by its local name, such as {@code blog}. An endpoint is identified by upstream and
- * endpoint name, such as {@code blog/web1}.
+ * <p>The report refers to an upstream by the name that the member uses for it, such as {@code blog}, and to a single
+ * endpoint in the form {@code blog/web1}.
  *
- * @param leaving whether the member is about to leave. If so, its endpoints are used only as a last resort
+ * @param leaving whether the member is about to leave the cluster. If so, its endpoints are used only as a last resort
  * @param draining the upstreams or endpoints that should get no new requests
  * @param notReady the upstreams or endpoints that are failing the member's health checks
  * @param load the load of the member's host, or null if unknown

@@ -76,8 +76,8 @@ public final class MemberReports {
     }
 
     /**
-     * Stops requests from waiting for paused or sleeping applications, and answers them with 503 instead. Call this
-     * when no more member reports will arrive. Without reports, the proxy cannot learn that an application has resumed.
+     * Answers requests for paused or sleeping applications with 503. Such requests normally wait until a member reports
+     * that the application has resumed. Call this when no more reports will arrive, so that they do not wait in vain.
      */
     public synchronized void abandonHolds() {
         CompiledSpec spec = current.get();
@@ -158,10 +158,11 @@ public final class MemberReports {
     }
 
     /**
-     * Probes a member's standby endpoints (weight 0), since no regular traffic shows whether they work. Skips endpoints
-     * that have already accepted a connection. The results appear later in {@link #usage}.
+     * Tests whether a member's standby endpoints accept connections. They have weight 0 and get no regular traffic, so
+     * a fault would otherwise go unnoticed. An endpoint is skipped if an earlier connection to it succeeded. The
+     * results appear later in {@link #usage}.
      *
-     * @param upstreams the unqualified names of the upstreams to probe
+     * @param upstreams the names of the upstreams to test, without the tenant qualifier
      */
     public void tryStandbys(String member, Set<String> upstreams) {
         current.get().endpointsOf(member).stream()
@@ -214,8 +215,9 @@ public final class MemberReports {
     }
 
     /**
-     * Counts the requests in flight to a member's draining endpoints. If the member is leaving, all its endpoints are
-     * counted. A draining endpoint that is absent from the result is idle and will get no more requests.
+     * Counts the requests in flight to a member's draining endpoints. If the member itself is leaving the cluster, all
+     * its endpoints count as draining. The result omits endpoints that have finished draining, meaning that they have
+     * no requests and will get no more.
      *
      * @param answer called once on an event loop, unless the proxy is closed first; must not block
      */
@@ -224,8 +226,8 @@ public final class MemberReports {
         // just before the drain began, without having counted that request yet.
         afterEachLoop(() -> {
             RemainingWork first = count(member);
-            // If the count is zero, count again. A request can be missed once while it is reconnecting to the same
-            // endpoint.
+            // Confirm a count of zero by counting again. A request briefly drops out of the count while it reconnects
+            // to its endpoint, so the first count may have missed it.
             afterEachLoop(() -> answer.accept(first.inFlight().isEmpty() ? count(member) : first));
         });
     }
@@ -289,8 +291,8 @@ public final class MemberReports {
     /**
      * The work that remains on a member's draining endpoints.
      *
-     * @param inFlight the number of requests and sessions, omitting zeros. The key is an upstream name, or {@code
-     *     upstream/endpoint} if only one endpoint is draining
+     * @param inFlight the number of requests and sessions, omitting zeros. The key identifies what is being drained: an
+     *     upstream name, or {@code upstream/endpoint} for an individual endpoint
      * @param needed the upstreams that still depend on this member because they have no other usable endpoint
      */
     public record RemainingWork(Map<String, Integer> inFlight, Set<String> needed) {

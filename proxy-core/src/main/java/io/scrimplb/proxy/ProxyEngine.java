@@ -131,7 +131,8 @@ public final class ProxyEngine implements ProxyServer {
             rotation.setDaemon(true);
             rotation.start();
         } catch (OutOfMemoryError e) {
-            // Skip this key rotation, which is harmless. Letting the error escape would cancel all future rotations.
+            // No thread could be started, so keep the current keys until the next rotation. Do not rethrow, because a
+            // periodic task that throws is never run again.
         }
     }
 
@@ -175,13 +176,14 @@ public final class ProxyEngine implements ProxyServer {
 
         List<ServerCertificate> removed = compiled.tls().removed(next.tls());
         Snapshot snapshot = next.snapshot(handles, trust, leaving(handles.keySet()));
-        // Apply the members' status reports before publishing the snapshot, or requests could reach a draining
-        // endpoint. Set 'compiled' first, so that a concurrent report is not missed.
+        // Members report changes such as draining at any time, and each report is applied to 'compiled'. Switch that
+        // field first and then replay the earlier reports, so that none is missed. Do both before publishing the
+        // snapshot, or requests could reach a draining endpoint.
         compiled = next;
         members.applyTo(next);
         if (current.getAndSet(snapshot).certificates().hasChallenges()) {
-            // Bans do not keep clients from connecting while a certificate challenge is pending. Disconnect any banned
-            // clients that got in this way.
+            // While a certificate challenge is pending, even banned addresses may connect, so that a ban cannot block
+            // the CA. The previous snapshot had such a challenge, so disconnect any banned clients that got in.
             bannedConnections.disconnect();
         }
         rates().use(next.rateLimits());
@@ -208,10 +210,11 @@ public final class ProxyEngine implements ProxyServer {
     }
 
     /**
-     * Finds removed listeners that may still have open connections. These connections keep using their old routes.
+     * Finds the listeners that are no longer configured but may still have open connections.
      *
-     * @param staying the listeners of the new spec
-     * @return a map from each such listener to the previous snapshot
+     * @param staying the listeners in the new configuration
+     * @return the listeners found, each mapped to the previous routing snapshot so that its connections can keep their
+     *     routes
      */
     private Map<ListenerHandle, Snapshot> leaving(Set<ListenerHandle> staying) {
         Snapshot before = context.snapshot();
@@ -227,8 +230,8 @@ public final class ProxyEngine implements ProxyServer {
     }
 
     /**
-     * Returns the settings for the old socket of a listener that is moving to another port. The old socket uses the new
-     * settings unless the listener type has changed, for example from HTTP to TCP.
+     * Chooses the settings for a socket that stays open while its listener moves to another port. Returns the new
+     * settings ({@code wanted}), unless they are for a different type of listener, such as TCP instead of HTTP.
      */
     private static ListenerSpec asOpened(ListenerSpec wanted, ListenerSpec open) {
         return wanted.getClass() == open.getClass() ? wanted : open;
@@ -293,10 +296,11 @@ public final class ProxyEngine implements ProxyServer {
     }
 
     /**
-     * Sets the banned clients and asynchronously ends their connections and requests.
+     * Replaces the set of banned clients, and asynchronously ends their connections and requests.
      *
-     * @param banned the predicate, which runs on event loops, or null if no client is banned
-     * @param heapBytes the size of the ban list, which is deducted from the memory available to connections
+     * @param banned tests, on an event loop, whether an address is banned; null if no client is banned
+     * @param heapBytes the memory used by the ban list behind {@code banned}. It is deducted from the memory available
+     *     to connections
      */
     public void ban(@Nullable Predicate<InetAddress> banned, long heapBytes) {
         loops.memory().reserveForBans(heapBytes);
@@ -402,11 +406,11 @@ public final class ProxyEngine implements ProxyServer {
     }
 
     /**
-     * Sets the time at which the routes expire. After that time, new requests and TCP sessions must wait. By default,
-     * routes never expire.
+     * Sets the time at which the routes expire. Once they have expired, new requests and TCP sessions wait until
+     * another call extends the time. If this method is never called, routes never expire.
      *
-     * <p>Expiry keeps the proxy from using outdated routes after a long pause of the process. Call this method
-     * periodically to keep the routes valid.
+     * <p>Call this method periodically. If the process is then paused for a long time, the routes expire, which keeps
+     * the proxy from using outdated routes when it resumes.
      *
      * @param nanos the expiry time, as a {@link System#nanoTime()} value
      */
@@ -419,7 +423,10 @@ public final class ProxyEngine implements ProxyServer {
         loops.dialer().disconnect(endpoints);
     }
 
-    /** Returns the prober that tests whether endpoints accept connections. Its results have no effect on requests. */
+    /**
+     * Returns a helper with which the caller can test whether an endpoint accepts connections. Unlike a health check,
+     * such a test does not affect where the proxy sends requests.
+     */
     public Prober prober() {
         return prober;
     }
@@ -504,8 +511,8 @@ public final class ProxyEngine implements ProxyServer {
             listeners.abort();
             boundAddresses = Map.of();
         }
-        // Abort connections through their handlers, which release their buffers. Stopping the loops would only drop the
-        // channels.
+        // Abort each connection before stopping the event loops. Stopping a loop would close its sockets too, but the
+        // connections would not get to release their buffers.
         for (Loop loop : loops.loops()) {
             loop.executor().execute(() -> loop.forEachSweepable(Sweepable::abort));
         }

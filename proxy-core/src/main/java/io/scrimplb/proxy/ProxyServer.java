@@ -42,9 +42,9 @@ public interface ProxyServer extends AutoCloseable {
      * progress have finished.
      *
      * @param limit the maximum time to block; must not be negative
-     * @param hurry true to close idle connections immediately, even though a request may be in transit; false to wait
-     *     for {@link ProxyOptions#drainPatience}
-     * @return false on timeout or interruption, in which case {@link #close} aborts the remaining work
+     * @param hurry true to close idle connections immediately, at the risk of losing a request that a client has just
+     *     sent; false to give them the grace period {@link ProxyOptions#drainPatience}
+     * @return false on timeout or interruption. The remaining work then continues until {@link #close} is called
      */
     boolean drain(Duration limit, boolean hurry);
 

@@ -45,8 +45,8 @@ import java.util.concurrent.atomic.AtomicInteger;
  */
 final class RequestWarmUp {
     /**
-     * Number of warm-up requests. The JIT compiles a method after 200 calls. These requests use 300 connections, so
-     * even code that runs once per connection gets compiled.
+     * Number of warm-up requests. The JIT compiles a method after 200 calls, and even code that runs only once per
+     * connection should reach that count. At four requests per connection, this number gives 300 connections.
      */
     static final int REQUESTS = 1_200;
 

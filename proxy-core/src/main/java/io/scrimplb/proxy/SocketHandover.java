@@ -24,15 +24,16 @@ import java.util.Set;
  * Thread-safe.
  *
  * <ol>
- * <li>The old proxy calls {@link #offer}, and the caller transfers the file descriptors.
+ * <li>The old proxy calls {@link #offer} and sends the resulting file descriptors to the new one.
  * <li>The new proxy calls {@link #inherit}, and then {@link #accept} when it is ready to serve clients.
- * <li>The old proxy calls {@link #shareOnly} and can then be drained.
- * <li>After the old proxy has exited, the new proxy calls {@link #shareOnly} with an empty set.
+ * <li>The old proxy calls {@link #shareOnly} to record which sockets the new one has kept. It can then be drained.
+ * <li>After the old proxy has exited, the new proxy calls {@link #shareOnly} with an empty set, since it is now the
+ * sockets' only user.
  * </ol>
  *
- * <p>Only one proxy may read a UDP port at a time, because all datagrams from a client must reach the same process.
- * After step 2, the old proxy therefore calls {@link #handOver}, and the new proxy then calls {@link #takeOver}. The
- * kernel queues datagrams in between.
+ * <p>UDP ports need an extra step. Only one proxy may read a port at a time, because all datagrams from a client must
+ * reach the same process. After step 2, the old proxy stops reading with {@link #handOver}, and the new proxy starts
+ * with {@link #takeOver}. The kernel queues datagrams in between.
  */
 public final class SocketHandover {
     private final Object lock;
@@ -54,8 +55,9 @@ public final class SocketHandover {
     }
 
     /**
-     * Starts a handover. Returns the file descriptors of all listening sockets, which the caller must send to the new
-     * process. From now on, closing a listener in this process does not affect the new process.
+     * Starts handing the listening sockets over to a new process, and returns their file descriptors for the caller to
+     * send to it. The sockets are marked as shared, so that they remain usable in the new process when this process
+     * closes its listeners.
      */
     public Map<ListenAddress, List<Integer>> offer() {
         synchronized (lock) {
@@ -170,9 +172,9 @@ public final class SocketHandover {
     /**
      * Starts reading the UDP ports, continuing where the previous proxy stopped.
      *
-     * @param before the state from {@link #handOver} in the previous proxy. The file descriptors in it must be
-     *     duplicates. Pass an empty map if there is no state, because the previous proxy died or our own handover
-     *     failed
+     * @param before the state that {@link #handOver} returned in the previous proxy, or an empty map if none is
+     *     available, for example because that proxy died. The previous proxy still owns its file descriptors, so the
+     *     caller must pass duplicates of them
      */
     public void takeOver(Map<InetSocketAddress, DatagramState> before) {
         synchronized (lock) {

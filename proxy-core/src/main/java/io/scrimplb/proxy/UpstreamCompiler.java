@@ -44,8 +44,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class UpstreamCompiler {
     /**
-     * Minimum number of working endpoints required for slow start. If only one endpoint is working, it may be
-     * overloaded, so a new endpoint gets full traffic at once.
+     * Traffic to a new endpoint is ramped up slowly only if at least this many other endpoints are working. A lone
+     * endpoint may be overloaded and need relief, so in that case the new one gets its full share at once.
      */
     private static final int OTHERS_FOR_SLOW_START = 2;
 
@@ -101,12 +101,12 @@ final class UpstreamCompiler {
                 wanted.health().check().flatMap(check -> SpecValidator.healthCheck(name, check, problems));
         Map<EndpointKey, HealthCheckSpec> checks = new HashMap<>();
         Map<EndpointKey, Endpoint> known = new HashMap<>();
-        // The counters are keyed by address only, so members that announce the same endpoint address use the same
-        // counters.
+        // Traffic is counted per endpoint address. If several members announce the same address, their endpoints share
+        // one set of counters.
         Map<String, EndpointCounters> counters = new HashMap<>();
         if (before != null) {
-            // Discard the endpoints' state if the connection settings have changed, because the state includes pooled
-            // connections. Always keep the counters.
+            // Always carry over the endpoints' counters. Carry over the rest of their state only if the connection
+            // settings are unchanged, because it includes pooled connections that were opened with the old settings.
             boolean same = before.connection().equals(wanted.connection());
             for (Endpoint endpoint : before.endpoints()) {
                 if (same) {
@@ -121,8 +121,9 @@ final class UpstreamCompiler {
         int levelsBelow = 0;
         for (EndpointSpec spec : specs) {
             EndpointKey key = new EndpointKey(name, spec.address(), spec.member());
-            // Look up the address only if the endpoint is declared as a directory or socket. Otherwise, an application
-            // could reach someone else's files by announcing their address.
+            // Local directories and Unix sockets are registered under an address. Look the address up only if the
+            // endpoint is declared to be one of those. Otherwise, an ordinary endpoint could announce the same address
+            // and reach another application's files.
             LocalEndpoint own =
                     spec.content().isPresent() ? local.find(spec.address()).orElse(null) : null;
             Endpoint old = known.get(key);
@@ -205,8 +206,8 @@ final class UpstreamCompiler {
     /**
      * Returns the ramp-up schedule for newly added endpoints, or null to give them full traffic at once.
      *
-     * <p>There is no ramp-up while the upstream itself is new, for example after a proxy restart. All its endpoints
-     * then look equally new.
+     * <p>There is no ramp-up if the upstream itself was created only recently, for example after a proxy restart. The
+     * proxy is then still discovering the endpoints, and cannot tell which of them have really just started.
      */
     private static @Nullable SlowStart slowStart(UpstreamSpec wanted, @Nullable Upstream before, long now) {
         long length = wanted.health().slowStart().toNanos();

@@ -12,9 +12,10 @@ import java.util.List;
  * The traffic that the proxy is sending to one application on one cluster member.
  *
  * @param upstream the full name of the application's upstream
- * @param waiting the number of queued requests and sessions, or 0 if all of the member's endpoints are out of service
- * @param activity a counter that grows whenever a request to these endpoints starts or ends; compare two readings to
- *     tell whether there was traffic in between
+ * @param waiting the number of requests and sessions in the application's queue. Reported as 0 if all of this member's
+ *     endpoints are out of service, since the member would receive none of them
+ * @param activity a counter that grows whenever a request to the member's endpoints starts or ends; compare two
+ *     readings to tell whether there was traffic in between
  */
 public record UpstreamUsage(String upstream, int waiting, long activity, List<OfEndpoint> endpoints) {
     public UpstreamUsage {
@@ -22,8 +23,8 @@ public record UpstreamUsage(String upstream, int waiting, long activity, List<Of
     }
 
     /**
-     * Tells whether an endpoint should receive new requests. The role stays the same while the application is paused or
-     * asleep.
+     * Tells whether an endpoint is one of those chosen to serve its application. Pausing the application or putting it
+     * to sleep does not change that choice, so an endpoint can be {@code SERVING} while requests are held back.
      */
     public enum Role {
         SERVING,
@@ -59,7 +60,8 @@ public record UpstreamUsage(String upstream, int waiting, long activity, List<Of
             activity += endpoint.state().counters().begun()
                     + endpoint.state().counters().ended();
         }
-        // A removed endpoint keeps serving requests until the new spec takes effect and marks it as retired.
+        // Removing an endpoint takes effect with a delay. Until the proxy marks the endpoint as retired, it still
+        // receives requests, so report it as serving.
         withdrawn.forEach(
                 endpoint -> all.add(of(endpoint, endpoint.state().retired() ? Role.WITHDRAWN : Role.SERVING)));
         boolean inService =
@@ -74,8 +76,8 @@ public record UpstreamUsage(String upstream, int waiting, long activity, List<Of
                 && !health.ejection().isEjected()
                 && !health.has(EndpointFact.UNHEALTHY)
                 && !health.has(EndpointFact.UNCHECKED);
-        // Read inFlight before streams. In the opposite order, a stream that ends between the two reads would make the
-        // request count too low.
+        // inFlight counts both ordinary requests and streams, so the number of requests is inFlight minus streams. Read
+        // inFlight first, so that a stream ending between the two reads cannot make the result too low.
         int inFlight = state.inFlight();
         int streams = Math.min(inFlight, state.streams());
         return new OfEndpoint(endpoint.name(), role, works, inFlight - streams, streams);

@@ -18,12 +18,12 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Publishes a load balancer's address to a seed store, at startup and then periodically. A <em>push</em> reads the seed
- * list, adds the address and writes the list back. Write conflicts are retried almost immediately, and other errors
- * with exponential backoff.
+ * list, adds the address and writes the list back. If the store reports a conflicting write, the push is retried almost
+ * immediately. Other errors are retried with exponential backoff.
  *
- * <p>Many S3-compatible stores miss write conflicts, so another writer can erase the address. To detect this, the
- * publisher rereads the list after the first push and after any problem. If the address is missing, the push is
- * repeated up to {@link #MAX_REPEATS} times.
+ * <p>Many S3-compatible stores fail to report conflicts, so another writer can silently erase the address. To detect
+ * this, the publisher rereads the list after the first push and after any problem. If the address is missing, the push
+ * is repeated up to {@link #MAX_REPEATS} times.
  *
  * <p>All work runs on the publisher's own daemon thread. {@link #status} may be called from any thread.
  */
@@ -90,8 +90,9 @@ public final class SeedPublisher implements AutoCloseable {
     private int failuresInARow;
     private int repeats;
     /**
-     * Whether the store seems to be losing writes: our address was still missing after several attempts. While this is
-     * set, a write counts as successful only once the address has been read back.
+     * Whether the seed store seems to be losing writes. Set when our address is still missing from the store after we
+     * have written it several times. While this is set, a write counts as successful only once the address has been
+     * read back.
      */
     private boolean unseen;
 
@@ -222,7 +223,8 @@ public final class SeedPublisher implements AutoCloseable {
         }
         if (wiped && !unseen && repeats < MAX_REPEATS) {
             repeats++;
-            // Write the address again. Passing attempt number 2 ensures that the write is verified afterwards.
+            // Write the address again. Count this as a second attempt, because push() may skip reading the address back
+            // after a first attempt.
             time.timer().after(Duration.ZERO, () -> push(2));
             return;
         }

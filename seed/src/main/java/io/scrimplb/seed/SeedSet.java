@@ -131,11 +131,12 @@ public final class SeedSet {
     }
 
     /**
-     * Returns a copy with this load balancer's entry added or refreshed. Entries older than {@code pruneAfter} are
-     * removed.
+     * Returns a copy with this load balancer's entry added or refreshed, and without the entries that were last
+     * refreshed more than {@code pruneAfter} ago.
      *
-     * <p>Entries without a valid timestamp are kept, because the original Scrimp LB writes no timestamps. Future
-     * timestamps are reset to the current time, so that a wrong clock cannot keep an entry alive for years.
+     * <p>An entry without a valid timestamp never expires, because it may come from the earlier implementation of
+     * Scrimp LB, which writes none. A timestamp in the future is reset to {@code now}, so that a wrong clock cannot
+     * keep an entry alive for years.
      */
     public SeedSet merge(Seed own, Instant now, Duration pruneAfter) {
         ObjectNode merged = root.deepCopy();

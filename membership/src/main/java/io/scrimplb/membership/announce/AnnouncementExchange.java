@@ -82,7 +82,7 @@ public final class AnnouncementExchange {
     /**
      * Creates the exchange.
      *
-     * @param token whether this member has a join token
+     * @param token whether this member joined with a token, in which case its announcements have a lower size limit
      */
     public AnnouncementExchange(
             Member self,
@@ -227,8 +227,8 @@ public final class AnnouncementExchange {
     }
 
     /**
-     * Sends a message to another load balancer. The recipient's role and ID are both authenticated, so a backend cannot
-     * intercept the message.
+     * Sends a message to another load balancer. Does nothing if the ID is not that of a peer load balancer in the view.
+     * Roles and IDs are authenticated, so a backend cannot obtain the message by posing as a load balancer.
      *
      * @throws IllegalArgumentException if the topic is malformed or the content is too long
      */
@@ -305,8 +305,8 @@ public final class AnnouncementExchange {
         Grant grant = from.grant();
         Optional<Member> sender = view.member(from.id());
         if (sender.isEmpty()) {
-            // The sender has just left or is not in the view yet. Ignoring the message loses nothing, because a backend
-            // is asked for its announcement once it appears in the view.
+            // The sender is not in the cluster view, so ignore its message. If it is a backend that is still joining,
+            // it will be asked for its announcement once it appears in the view.
             ignored.increment();
             return;
         }
@@ -331,8 +331,8 @@ public final class AnnouncementExchange {
     }
 
     /**
-     * Returns whether a message from a backend should be parsed. It is dropped if this member is not a load balancer,
-     * or if the sender exceeds its rate or size limit.
+     * Returns whether to parse a message received from a backend. Returns false if the sender exceeds its rate or size
+     * limit. Also returns false if this member is itself a backend, since backends may send only to load balancers.
      */
     private boolean readsFrom(Member sender, Grant grant, int bytes, long now) {
         if (view.self().role() == Role.BACKEND) {
@@ -405,8 +405,8 @@ public final class AnnouncementExchange {
         } else if (message instanceof WireMessage.Query query) {
             if (speaks()) {
                 messages.send(sender, codec.encode(own.answer(query.known())));
-                // Resend any drain request. The load balancer will have discarded a request that arrived before our
-                // announcement.
+                // A load balancer ignores a backend's drain request until it has that backend's announcement. Now that
+                // ours has been sent, repeat any pending drain request.
                 condition.whileAsking().ifPresent(again -> messages.send(sender, codec.encode(again)));
             }
         } else if (message instanceof WireMessage.Condition told) {

@@ -41,8 +41,8 @@ public final class BackendTable {
     /**
      * What this load balancer knows about a backend.
      *
-     * @param facts the backend's verified address, credential and permissions. If the backend has not connected to us
-     *     yet, a peer did the verification
+     * @param facts the backend's address, credential and permissions, as verified on its connection to us. Until it
+     *     connects, they come from another load balancer that has verified them
      */
     public record Known(Announcement announcement, MemberFacts facts) {}
 
@@ -149,8 +149,9 @@ public final class BackendTable {
     }
 
     /**
-     * Returns false if the backend has exceeded its rate limit, in which case the caller must drop the message. To make
-     * up for a dropped announcement, this method also schedules a query to the backend.
+     * Returns whether to process a message from a backend. The caller must drop the message if the backend is unknown
+     * or over its rate limit. In the latter case, this method schedules a request for the backend's announcement,
+     * because the dropped message may have contained it.
      */
     public boolean allowsMessage(String id, long now) {
         Backend backend = backends.get(id);
@@ -193,8 +194,8 @@ public final class BackendTable {
     }
 
     /**
-     * Returns the names that refer to one of the given applications ({@code blog}) or to one of their endpoints ({@code
-     * blog/8081}). To save memory, the result does not retain the strings in {@code names}.
+     * Returns the subset of {@code names} that refer to one of the given applications ({@code blog}) or to one of their
+     * endpoints ({@code blog/8081}).
      */
     private static Set<String> among(List<Application> applications, Set<String> names) {
         return applications.stream()
@@ -257,8 +258,8 @@ public final class BackendTable {
             return last != null && backend.learn(new Known(last.announcement(), facts));
         }
         backend.refusal = null;
-        // Record that the announcement came from the backend itself. It replaces a copy relayed by another load
-        // balancer, even if the revision is the same.
+        // Until now we may have had only a copy of the announcement from another load balancer. This one comes from the
+        // backend itself, so it takes precedence even if the revision is the same.
         backend.direct = true;
         return backend.learn(new Known(announcement, facts));
     }
@@ -266,8 +267,9 @@ public final class BackendTable {
     /**
      * Handles a backend's confirmation that its announcement has not changed.
      *
-     * @param facts the backend's verified address, credential and permissions
-     * @return the updated entry if those facts have changed, otherwise empty
+     * @param facts the backend's verified address, credential and permissions. These come from its connection, so they
+     *     can change while the announcement stays the same
+     * @return the backend's updated entry if {@code facts} changed it, otherwise empty
      */
     public Optional<Known> unchanged(String id, long revision, MemberFacts facts, long now) {
         Backend backend = backends.get(id);

@@ -37,8 +37,8 @@ public final class OwnAnnouncement {
     private final boolean token;
     private volatile Announcement current = Announcement.NONE;
     /**
-     * The highest revision passed to {@code announce}, used to detect outdated calls. It can differ from the revision
-     * in {@link #current}, which increases on every change. Guarded by this.
+     * The highest revision that a caller has passed to {@code announce}. Calls with a lower revision are outdated and
+     * are ignored. Guarded by this.
      */
     private long lastRequested = Long.MIN_VALUE;
 

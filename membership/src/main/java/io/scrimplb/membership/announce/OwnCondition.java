@@ -13,24 +13,30 @@ import java.util.Set;
  */
 final class OwnCondition {
     /**
-     * Minimum interval between messages with drain or readiness changes. Load balancers accept four messages per
-     * second.
+     * Minimum interval between messages that report a change in draining or readiness. It matches the load balancers'
+     * limit of four messages per second from each backend.
      */
     static final long PAUSE_MILLIS = 250;
-    /** Minimum interval between load updates, and the resend interval while draining. */
+    /**
+     * Minimum interval between messages that report a change in load. A draining backend also repeats its last message
+     * at this interval.
+     */
     static final long LOAD_MILLIS = 1_000;
     /** Interval for resending an unchanged condition, in case a load balancer dropped it. */
     static final long REPEAT_MILLIS = 10_000;
 
     /**
-     * The resend interval when all applications are ready and nothing but the load has changed recently. It must be
-     * less than 30 seconds, the lifetime of a load report.
+     * Replaces {@code REPEAT_MILLIS} once all applications have been ready for a while. It must be less than 30
+     * seconds, because load balancers ignore a load report older than that.
      */
     static final long SETTLED_REPEAT_MILLIS = 25_000;
 
     private static final long SETTLE_MILLIS = 20_000;
 
-    /** Smallest change in CPU or memory utilization that triggers a message. */
+    /**
+     * The smallest change in CPU or memory utilization (on a scale of 0 to 1) that is reported to the load balancers
+     * without waiting for the next periodic message.
+     */
     private static final double NOTABLE = 0.05;
 
     private static final long NEVER = Long.MAX_VALUE;
@@ -100,8 +106,8 @@ final class OwnCondition {
     }
 
     /**
-     * Returns a status message if this backend has an active drain request, and empty otherwise. Drain requests are
-     * also used for deploys and for putting applications to sleep.
+     * Returns a message with the current condition if this backend is asking the load balancers to drain or hold its
+     * traffic. Otherwise, returns empty.
      */
     Optional<WireMessage> whileAsking() {
         return current.drain().isPresent() ? next() : Optional.empty();

@@ -41,8 +41,8 @@ final class ProblemReports {
     }
 
     /**
-     * Resends a backend's problem report, in case the last report was lost. A short delay leaves time to validate the
-     * backend's latest announcement first.
+     * Schedules a backend's problem report to be sent again, in case the last one was lost. Sending is delayed briefly,
+     * so that the report can cover an announcement that is still being validated.
      */
     void repeat(String id, long now) {
         Entry entry = entries.get(id);
@@ -79,7 +79,7 @@ final class ProblemReports {
                 .min();
     }
 
-    /** Returns the backend's entry, creating it if there are problems to record. May return null otherwise. */
+    /** Returns the backend's entry. If there is none, creates one, or returns null if {@code problems} is empty. */
     private @Nullable Entry entry(String id, List<String> problems) {
         return problems.isEmpty() ? entries.get(id) : entries.computeIfAbsent(id, added -> new Entry());
     }

@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class BoundedFragments extends FRAG2 {
     /**
-     * The maximum fragment size. It must be below 64,000 bytes, the limit of JGroups' bundler. Members with a join
-     * token may send only single-fragment messages, so their messages never need reassembly.
+     * The maximum fragment size. It equals the size limit for messages from members with a join token, so that those
+     * messages never need to be fragmented. It must stay below 64,000 bytes, the most that JGroups sends in one batch.
      */
     static final int FRAGMENT_BYTES = WireLimits.TOKEN_MESSAGE_BYTES;
     /** Number of fragments in the largest message, plus one spare. */
@@ -38,8 +38,9 @@ final class BoundedFragments extends FRAG2 {
     /**
      * Creates the protocol.
      *
-     * @param restricted tests whether a member joined with a join token
-     * @param tooLarge called when such a member sends a fragmented message
+     * @param restricted tests whether a member joined with a join token. Such members may not send messages that are
+     *     large enough to need fragmenting
+     * @param tooLarge called when a restricted member sends such a message anyway; the message is dropped
      */
     BoundedFragments(Predicate<Address> restricted, Consumer<Address> tooLarge) {
         this.restricted = restricted;
@@ -74,8 +75,9 @@ final class BoundedFragments extends FRAG2 {
         }
         Map<Long, FragEntry> incomplete = fragment_list.get(sender);
         if (incomplete != null && incomplete.size() >= MAX_INCOMPLETE && !incomplete.containsKey(header.id)) {
-            // Discard this sender's incomplete messages. Fragments are delivered in order, so the missing ones will
-            // never arrive. Typically, we rejected them because the sender had not yet joined the cluster view.
+            // The sender has too many incomplete messages, so discard them to make room for the new one. Fragments are
+            // delivered in order, so a fragment that was skipped will not arrive later. Such gaps typically come from
+            // fragments that we refused before the sender had joined the cluster.
             refused.increment();
             clearFragmentsFor(sender);
         }

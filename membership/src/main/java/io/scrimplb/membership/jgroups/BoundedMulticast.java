@@ -26,8 +26,9 @@ final class BoundedMulticast extends NAKACK2 {
     private static final int HEADER_BYTES = 128;
 
     /**
-     * How many times the retransmission task runs after a message. One run is not enough: only later runs broadcast the
-     * latest sequence number, which receivers need to detect a loss.
+     * How many times the periodic retransmission task runs after a message is sent, before it goes idle. A receiver
+     * notices that it has missed the last message only when this task broadcasts the latest sequence number. JGroups
+     * skips that broadcast on the first run, so several are needed.
      */
     private static final int RUNS = 4;
 

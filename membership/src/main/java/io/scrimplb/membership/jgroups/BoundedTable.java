@@ -15,16 +15,20 @@ import org.jspecify.annotations.Nullable;
  */
 final class BoundedTable extends Table<Message> {
     /**
-     * The maximum gap in sequence numbers between the last delivered message and a buffered message. Equals 16 rows of
-     * the underlying table.
+     * How far a message's sequence number may be ahead of the last delivered message. Messages further ahead are
+     * rejected.
      */
     static final int WINDOW = 16 * 1024;
-    /** Maximum size of the buffered messages. It exceeds the largest batch that the transport delivers at once. */
+    /**
+     * Maximum total size of the messages buffered for one sender. It is large enough to hold the largest batch that the
+     * transport delivers at once.
+     */
     static final long WAITING_BYTES = 8L * 1024 * 1024;
 
     /**
-     * The buffer limit for senders with a join token. These senders need little space, because they retransmit one
-     * message at a time and do not multicast application data. Buffers for 500 senders take at most 32 MB.
+     * The buffer limit for each sender that joined with a token. It is small because there may be many of them: 500
+     * take at most 32 MB. A small buffer is enough, since they retransmit one message at a time and do not multicast
+     * application data.
      */
     static final long TOKEN_WAITING_BYTES = 64L * 1024;
 
@@ -40,9 +44,10 @@ final class BoundedTable extends Table<Message> {
     }
 
     /**
-     * Selects the buffer limit.
+     * Sets the limit on the size of buffered out-of-order messages.
      *
-     * @param token whether the sender has a join token
+     * @param token whether the sender joined with a token instead of the cluster secret. Such senders get a much
+     *     smaller limit
      */
     BoundedTable limit(boolean token) {
         limit = token ? TOKEN_WAITING_BYTES : WAITING_BYTES;
@@ -63,8 +68,9 @@ final class BoundedTable extends Table<Message> {
                 refused.increment();
                 return false;
             }
-            // Always allow resizing, even if 'resizes' is false. JGroups assumes that its earlier resize() call made
-            // room, but our override may have refused.
+            // JGroups passes resizes=false when it has already called resize() for a whole batch. Our resize() ignores
+            // that call if the batch reaches beyond WINDOW, so pass true to make sure that there is room for this
+            // message.
             boolean added = super._add(seqno, element, true, filter);
             if (added) {
                 waitingBytes += weight;

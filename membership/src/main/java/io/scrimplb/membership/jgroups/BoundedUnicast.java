@@ -33,8 +33,8 @@ final class BoundedUnicast extends UNICAST3 {
     /** Maximum size of the unacknowledged messages to all members together. */
     static final long ALL_UNACKNOWLEDGED_BYTES = 32L * 1024 * 1024;
     /**
-     * Messages can overtake the first message on a connection, and must then be buffered. This limits the buffered
-     * bytes per sender.
+     * If a sender's first message is lost or delayed, JGroups buffers its later messages until the first one arrives.
+     * This is the maximum number of bytes buffered per sender.
      */
     static final long EARLY_BYTES = 256L * 1024;
     /**
@@ -122,10 +122,10 @@ final class BoundedUnicast extends UNICAST3 {
     @Override
     protected void handleDataReceived(Address sender, long seqno, short connection, boolean first, Message message) {
         retransmits.wake(timer);
-        // If the first message of a connection is delayed, JGroups buffers the later messages. Limit the size of that
-        // buffer.
-        // As a side effect, getReceiverEntry() asks the sender to resend the first message. The superclass calls the
-        // method again, which is harmless because resend requests are rate-limited.
+        // getReceiverEntry() returns null until a connection's first message has arrived. JGroups buffers the later
+        // messages in the meantime, so drop any that would make that buffer too large.
+        // Whenever it returns null, getReceiverEntry() also asks the sender to resend the first message. These requests
+        // are rate-limited, so calling it both here and in the superclass does no harm.
         if (getReceiverEntry(sender, seqno, first, connection, message.dest()) != null) {
             early.remove(sender);
         } else if (!entersEarly(sender, message)) {
@@ -186,12 +186,13 @@ final class BoundedUnicast extends UNICAST3 {
     }
 
     /**
-     * Tries to reserve buffer space for a message. Always succeeds if the recipient has acknowledged all earlier
-     * messages.
+     * Tries to reserve send buffer space for a message, and returns false if a limit would be exceeded. The limits are
+     * waived if the recipient has no unacknowledged messages, so that slow members cannot block it.
      */
     private boolean reserve(Address to, long weight) {
         if (total.get() + weight > ALL_UNACKNOWLEDGED_BYTES) {
-            // Reclaim space first. Most members will have acknowledged everything by now.
+            // The total is updated lazily, so it may include messages that have since been acknowledged. Before
+            // enforcing the limit, release the space of members that have acknowledged everything.
             sent.keySet().forEach(this::forgetSettled);
         }
         boolean[] reserved = {false};

@@ -33,13 +33,14 @@ final class BoundedViews extends GMS {
     /** Maximum number of members in a cluster. */
     static final int MAX_MEMBERS = 2_000;
     /**
-     * The largest allowed jump between view ids. Jumps occur because each side of a network partition increments its id
-     * independently.
+     * The largest accepted increase from one view id to the next. Ids normally grow by one. When a network partition
+     * heals, however, the other side may have gone through many views that we never saw.
      */
     static final long MAX_STEP = 1_000_000;
     /**
-     * The highest view id that a member accepts when it first joins. No real cluster gets near it, and it leaves ample
-     * room for later ids.
+     * The highest view id that a member accepts on first joining, when it has no earlier id to compare with. View ids
+     * must keep increasing, so a forged id near the top of the range would block later views. Genuine ids stay far
+     * below this limit.
      */
     private static final long MAX_FIRST = 1L << 48;
 
@@ -83,8 +84,8 @@ final class BoundedViews extends GMS {
     private boolean acceptable(GmsHeader header, Message message) {
         switch (header.getType()) {
             case GmsHeader.JOIN_REQ, GmsHeader.LEAVE_REQ:
-                // Replace the address in the header with the sender's authenticated address. The header's address is
-                // distributed to all members, so the sender must not be able to forge it.
+                // The header names the member that wants to join or leave, and that address is passed on to all
+                // members. The sender could have forged it, so overwrite it with the sender's authenticated address.
                 header.mbr(message.getSrc());
                 View now = view;
                 return header.getType() == GmsHeader.LEAVE_REQ
@@ -141,19 +142,23 @@ final class BoundedViews extends GMS {
                     && distinct(delta.getNewMembers())
                     && distinct(delta.getLeftMembers());
         }
-        // During a merge, allow a large jump in the view id even in an ordinary VIEW message. Coordinators use such
-        // messages to forward the merged view.
+        // An ordinary VIEW message may normally raise the view id by at most MAX_STEP. During a merge, allow a larger
+        // jump, because coordinators use VIEW messages to forward the merged view.
         return possible(next, whole || (!restricted && next instanceof MergeView && merger.isMergeInProgress()))
                 && (!restricted || rules.plausible(next.getMembersRaw(), view))
                 && known(read.val2(), next);
     }
 
-    /** Returns whether a member with a join token may raise the view id to the given value. */
+    /**
+     * Returns whether a view id is close enough to the current one to be accepted from a member that has only a join
+     * token. Such a member is not fully trusted, and could block all later views by sending a huge id.
+     */
     private boolean isWithinReach(GmsHeader header, long id) {
         return switch (header.getType()) {
             case GmsHeader.VIEW -> rules.near(id, view);
             case GmsHeader.INSTALL_MERGE_VIEW -> rules.withinOneMerge(id, view);
-            // Accept any view id in a merge response, because MergeSteps later caps it.
+            // The view in a merge response is only input for the merge, and MergeSteps caps its id before using it. So
+            // even a huge id is harmless here.
             case GmsHeader.MERGE_RSP -> true;
             default -> false;
         };

@@ -1,16 +1,17 @@
 package io.scrimplb.membership.jgroups;
 
 /**
- * The timing of failure detection and partition merging, in milliseconds. Large clusters react more slowly, so all
- * values are scaled up beyond {@value #FULL_SPEED_MEMBERS} members.
+ * The timing of failure detection and partition merging, in milliseconds. All values grow once the cluster has more
+ * than {@value #FULL_SPEED_MEMBERS} members.
  *
  * @param loadBalancerWaitsMillis the heartbeat timeout used by load balancers
  * @param backendWaitsMillis the heartbeat timeout used by backends. It is longer, to avoid needless reconnects
- * @param heartbeatMillis controls pings to members outside the current view. A connection is pinged after being idle
- *     for 1.5 times this value
+ * @param heartbeatMillis a connection to a member outside the current view is pinged after being idle for 1.5 times
+ *     this value
  * @param timeoutMillis how long a connection may stay silent, despite a ping, before it is closed
  * @param minReportMillis the minimum interval between reports to other partitions
- * @param maxReportMillis the average interval between reports. JGroups varies the interval randomly by up to 50%
+ * @param maxReportMillis despite its name, the average interval between those reports. JGroups varies the interval
+ *     randomly by up to 50%
  */
 record ClusterIntervals(
         long loadBalancerWaitsMillis,
@@ -28,7 +29,8 @@ record ClusterIntervals(
     private static final long MAX_REPORT_MILLIS = 2_000;
 
     /**
-     * Controls how fast the intervals grow with the cluster. Between 25 and 100 members, most intervals grow fivefold.
+     * Beyond {@code FULL_SPEED_MEMBERS}, most intervals grow by their base value for every this many members. The
+     * number is chosen so that they are five times as long with 100 members as with 25.
      */
     private static final double MEMBERS_PER_STEP = 18.75;
 

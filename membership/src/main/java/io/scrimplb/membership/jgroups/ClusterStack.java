@@ -143,8 +143,8 @@ record ClusterStack(
     }
 
     /**
-     * Loads the classes that a cluster needs, by creating a channel that is never connected and a message that is never
-     * sent.
+     * Preloads the classes needed to join a cluster, by building a dummy channel and encoding a dummy message. Nothing
+     * is sent over the network.
      */
     static void warmUp() {
         try {

@@ -6,8 +6,9 @@ import org.jgroups.stack.Protocol;
 import org.jgroups.stack.ProtocolStack;
 
 /**
- * A JGroups channel that skips annotation-based configuration. Scanning the annotations would take a tenth of our
- * startup time. It would also let system properties alter the protocol stack.
+ * A JGroups channel whose protocols are configured only in code. A standard channel also scans each protocol for
+ * annotated settings, and lets system properties override them. We do not want such overrides, and the scan would take
+ * a tenth of our startup time.
  */
 final class CodedChannel extends JChannel {
     /**

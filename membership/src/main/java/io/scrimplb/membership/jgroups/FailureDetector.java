@@ -22,9 +22,9 @@ import org.jgroups.util.MessageBatch;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Detects failed members. A member is suspected when it misses heartbeats or its connection breaks. The suspicion ends
- * when the member sends a message or leaves the cluster. Suspicions are reported without waiting for JGroups to verify
- * them, so that traffic can be rerouted early.
+ * Detects failed members. A member is suspected when it misses heartbeats or its connection breaks, and remains
+ * suspected until it sends a message or leaves the cluster. JGroups double-checks a suspect before removing it from the
+ * cluster. This class notifies its listener without waiting for that check, so that traffic can be rerouted early.
  *
  * <p>{@link HeartbeatPartners} selects which pairs of members monitor each other. When a pair has no other traffic, one
  * member sends a heartbeat and the other replies. Heartbeats are handled on the event loop, to avoid waking other
@@ -86,8 +86,8 @@ final class FailureDetector extends FailureDetection {
             View view = event.arg();
             everybody = List.copyOf(view.getMembers());
             intervals = ClusterIntervals.of(view.size());
-            // Remove departed members from the suspects without notifying the listener. The listener does not know yet
-            // that they left, and would conclude that they had recovered.
+            // Stop suspecting the members that have left the cluster, but do not notify the listener. It has not seen
+            // the new view yet, so it would take the end of a suspicion to mean that the member had recovered.
             suspects.retainAll(view.getMembers());
         }
         return super.down(event);
@@ -121,8 +121,9 @@ final class FailureDetector extends FailureDetection {
     }
 
     /**
-     * Requests heartbeats from idle members and suspects the members that do not respond. Call this twice a second from
-     * a single thread. Does not block.
+     * Sends a heartbeat to each monitored member that we have not heard from recently. A member that leaves these
+     * heartbeats unanswered for too long is suspected of having failed. Call this twice a second from a single thread.
+     * Does not block.
      */
     void check(MemberNetwork network) {
         if (!checking) {
@@ -193,10 +194,11 @@ final class FailureDetector extends FailureDetection {
     }
 
     /**
-     * Returns whether to ignore a liveness check. A backend ignores checks from backends outside its cluster view.
+     * Returns whether we are a backend and the message is a liveness check from a backend outside our cluster view.
+     * Such a check must be ignored.
      *
-     * <p>The sender of such a check has lost its load balancers and wrongly expects us to become its coordinator. If we
-     * answered, it would wait for us forever.
+     * <p>The sender has lost contact with its load balancers. Its outdated view still lists us, so it expects us to
+     * take over as its coordinator, which we will not do. If we answered, it would keep waiting for that forever.
      */
     private boolean isVerificationByOutsider(Message message) {
         return message.getHeader(VERIFY_ID) != null
@@ -206,7 +208,10 @@ final class FailureDetector extends FailureDetection {
                 && !MemberAddress.isLoadBalancer(local_addr);
     }
 
-    /** Returns whether a message is a heartbeat request. Heartbeat responses have the OOB flag. */
+    /**
+     * Returns whether a message is a heartbeat request. Requests and responses have the same header, but only responses
+     * have the out-of-band (OOB) flag.
+     */
     private boolean isHeartbeat(Message message) {
         return message.getHeader(id) != null && !message.isFlagSet(Message.Flag.OOB);
     }

@@ -18,8 +18,9 @@ final class HeartbeatPartners {
     private HeartbeatPartners() {}
 
     /**
-     * Returns the members that {@code self} must monitor. Normally, load balancers monitor everyone, and backends
-     * monitor only load balancers.
+     * Returns the members whose heartbeats {@code self} must monitor. Load balancers monitor everyone, and backends
+     * monitor the load balancers. If all load balancers seem to be down, the first live backend is treated as one for
+     * this purpose.
      *
      * @return the members to monitor, excluding {@code self}
      */
@@ -34,8 +35,9 @@ final class HeartbeatPartners {
     }
 
     /**
-     * Returns the members that exchange heartbeats with everyone, normally the load balancers. They stay in the list
-     * while suspected of failure, so that a recovery is noticed.
+     * Returns the members that exchange heartbeats with everyone. This includes every load balancer, even one that is
+     * suspected of failure, so that its recovery is noticed. If there is no unsuspected load balancer, backends are
+     * added in order, up to and including the first unsuspected one.
      *
      * @param members all members, in view order
      */

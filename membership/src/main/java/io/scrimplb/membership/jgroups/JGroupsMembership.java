@@ -437,11 +437,11 @@ public final class JGroupsMembership implements Membership {
     }
 
     /**
-     * Returns whether this member is searching for a load balancer. A searching member polls the seeds frequently.
+     * Returns whether this member should poll the seed addresses frequently in order to find a load balancer.
      *
-     * <p>A load balancer searches while it has no peer. A backend searches as soon as it suspects that all load
-     * balancers have failed. The backend does not wait for a new cluster view to confirm the failure, because that view
-     * may never arrive.
+     * <p>A load balancer does so while it is the only one in the cluster view. A backend does so when the view has
+     * none, or when all of them are suspected of having failed. It cannot wait for them to be removed from the view,
+     * because with every load balancer down, a new view may never arrive.
      */
     private boolean searches() {
         ClusterView view = dispatcher.view();

@@ -68,7 +68,10 @@ final class MembershipDispatcher implements Receiver, AutoCloseable {
     /** The IDs of members that have a pending "message dropped" task. Prevents duplicate tasks during a flood. */
     private final Set<String> withDroppedMessages = ConcurrentHashMap.newKeySet();
 
-    /** The IDs of members that have a pending "new connection" task. Prevents duplicate tasks. */
+    /**
+     * The IDs of members that have reconnected, and whose new connection is still waiting to be processed. If such a
+     * member reconnects again, no second task is queued.
+     */
     private final Set<String> reconnected = ConcurrentHashMap.newKeySet();
 
     private final LongAdder dropped = new LongAdder();
@@ -382,8 +385,8 @@ final class MembershipDispatcher implements Receiver, AutoCloseable {
         try {
             out.send(new BytesMessage(address, bytes));
         } catch (Exception e) {
-            // Sending fails when this member or the recipient is leaving. No retry is needed here: a recipient that
-            // stays in the cluster will be queried again.
+            // Sending fails when this member or the recipient is leaving the cluster. There is no need to retry here,
+            // because unanswered queries are repeated for as long as both remain members.
             LOG.debug("cannot send to {}: {}", to.name(), e.getMessage());
         }
     }

@@ -68,7 +68,8 @@ final class MergeSteps extends Merger {
         if (chosen != null && MemberAddress.isLoadBalancer(chosen)) {
             return chosen;
         }
-        // Choose the leader from among the creators of the views. With any other leader, JGroups cancels the merge.
+        // Each partition has its own membership view, and JGroups cancels the merge unless the leader created one of
+        // those views. Look for a load balancer that did.
         return views.values().stream()
                 .map(View::getCreator)
                 .filter(creator -> views.containsKey(creator) && MemberAddress.isLoadBalancer(creator))
@@ -77,10 +78,11 @@ final class MergeSteps extends Merger {
     }
 
     /**
-     * Answers the merge leader with a view ID that is deliberately one too high.
+     * Reports this member's view to the merge leader, with an ID one higher than any that this member has seen.
      *
-     * <p>A member may join or leave during the merge, which creates a view with the next ID. The merged view must skip
-     * that ID, or two different views could share it.
+     * <p>The leader gives the merged view an ID above all those reported. If a member joins or leaves in the meantime,
+     * this partition creates a view of its own with its next ID. Reporting that ID in advance keeps the two views from
+     * having the same ID.
      */
     @Override
     protected void sendMergeResponse(Address leader, View view, Digest digest, MergeId merge) {
@@ -92,10 +94,9 @@ final class MergeSteps extends Merger {
     }
 
     /**
-     * Sends the merged view to each partition's coordinator, which forwards it within the partition.
-     *
-     * <p>A coordinator that uses a join token is not trusted to forward views. The members of its partition get the
-     * view directly.
+     * Distributes the merged membership view. It is sent to each partition's coordinator, which normally forwards it
+     * within the partition. However, members do not accept views from a coordinator that has only a join token, so in
+     * such a partition the view is sent to every member.
      */
     @Override
     protected void sendMergeView(Collection<Address> coordinators, MergeData merged, MergeId merge) {
@@ -114,8 +115,9 @@ final class MergeSteps extends Merger {
     }
 
     /**
-     * Installs the merged view. The view is forwarded only if this member represented other members in the merge. In
-     * stock JGroups, every receiver forwards the view, which would open connections between all backends.
+     * Installs the merged view, and forwards it only if this member answered the merge leader on behalf of other
+     * members. Stock JGroups always forwards it, since only coordinators receive it. Here ordinary backends may receive
+     * it too, and if each forwarded it, they would all open connections to one another.
      */
     @Override
     public void handleMergeView(MergeData merged, MergeId merge) {

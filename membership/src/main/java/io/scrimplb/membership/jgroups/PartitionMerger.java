@@ -31,15 +31,15 @@ import org.jspecify.annotations.Nullable;
 /**
  * A faster and cheaper version of MERGE3, the JGroups protocol that merges partitions.
  *
- * <p>Members detect partitions by reporting their views to each other. MERGE3 runs an expensive discovery before each
- * report. This version skips that, and reports directly to the seeds, the load balancers and the coordinator. It also
- * reacts immediately to a report from another partition.
+ * <p>Members detect partitions by periodically reporting their views to each other. MERGE3 runs an expensive discovery
+ * before each report. This version skips that, and reports directly to the seeds, the load balancers and the
+ * coordinator. It also reacts immediately to a report from another partition.
  *
- * <p>In a stable cluster, members report to each other only once a minute. Addresses outside the view still get reports
- * at the normal rate.
+ * <p>Once the cluster is stable, reports within the view slow down to one a minute. Reports to addresses outside the
+ * view do not slow down.
  *
- * <p>A member can be stranded in an old view, for example by missing a merge. Such a member has no coordinator, so it
- * joins the next merge on its own.
+ * <p>A coordinator normally represents its members in a merge. If a member has been left behind in an old view, no
+ * coordinator represents it, so the next merge contacts it directly.
  */
 final class PartitionMerger extends MERGE3 {
     /** How long to wait for replies before comparing views. */
@@ -50,8 +50,8 @@ final class PartitionMerger extends MERGE3 {
      */
     private static final long PAUSE_MILLIS = 1_000;
     /**
-     * Maximum number of members to contact at once in another partition. Without a limit, a hostile token holder could
-     * send a view full of forged addresses and make us connect to them all.
+     * When a member reports a view with members that we do not know, we contact at most this many of them. Otherwise,
+     * an attacker with a join token could make us connect to any number of forged addresses.
      */
     private static final int MAX_CONTACTED = 32;
 
@@ -70,8 +70,9 @@ final class PartitionMerger extends MERGE3 {
     private final AtomicLong lastAnswer = longAgo();
     private final AtomicLong lastIntroduction = longAgo();
     /**
-     * Like {@code lastIntroduction}, but for reports triggered by members with join tokens. The rate limits are
-     * separate so that these members cannot crowd out trusted members.
+     * When a report from a member with a join token last made us contact another partition's coordinator. Such contacts
+     * are rate-limited. Fully trusted members have their own limit, {@code lastIntroduction}, so that token holders
+     * cannot use it up.
      */
     private final AtomicLong lastRestrictedIntroduction = longAgo();
 
@@ -82,10 +83,11 @@ final class PartitionMerger extends MERGE3 {
     private volatile boolean resting;
 
     /**
-     * Creates the protocol. Neither callback may block.
+     * Creates the protocol. Neither {@code addresses} nor {@code leadsIntoView} may block.
      *
      * @param addresses supplies the addresses of seeds and load balancers, possibly including this member
-     * @param leadsIntoView tests whether an address is an unadvertised alias for a member of the current view
+     * @param leadsIntoView tests whether an address reaches a member of the current view, even though that member
+     *     advertises a different address
      * @param rules decides which views are trusted
      */
     PartitionMerger(
@@ -96,8 +98,9 @@ final class PartitionMerger extends MERGE3 {
         this.addresses = addresses;
         this.rules = rules;
         setId(ClassConfigurator.getProtocolId(MERGE3.class));
-        // Disable the limit on merge participants, because JGroups would enforce it by dropping the load balancers
-        // first. The connection limit still bounds the number.
+        // Let any number of members take part in a merge (0 means unlimited). With a limit, the load balancers would be
+        // the first members that JGroups leaves out. No limit is needed, because the number of cluster connections is
+        // already capped.
         setMaxParticipantsInMerge(0);
         setIntervals(1);
     }
@@ -110,7 +113,10 @@ final class PartitionMerger extends MERGE3 {
         }
     }
 
-    /** Switches back to frequent view reports. Call this when the cluster may have split or changed. Does not block. */
+    /**
+     * Makes this member report its view to the others at the full rate again. The reports reveal partitions, and slow
+     * down while the cluster is stable. Call this when the cluster may have split or changed. Does not block.
+     */
     void unsettle() {
         if (unsettledReports.getAndSet(UNSETTLED_REPORTS) == 0) {
             timer.execute(this::restartTasks, false);
@@ -126,7 +132,9 @@ final class PartitionMerger extends MERGE3 {
     }
 
     /**
-     * Resumes the search for other partitions if the newly read seeds include an address outside this member's view.
+     * Called after the list of seed addresses has been read. A seed outside our cluster view may belong to another
+     * partition. If there is such a seed, the search for partitions, which slows down in a stable cluster, returns to
+     * full speed.
      */
     void seedsRead() {
         if (resting && !outsiders().isEmpty()) {
@@ -204,8 +212,9 @@ final class PartitionMerger extends MERGE3 {
             unsettle();
         }
         boolean leftOut = isLeftOut(sender, id, mine) || followsPredecessor(sender, id.getCreator(), mine);
-        // A merge contacts only one member per view id. If the sender was left out of the last merge, record it under a
-        // unique view id, so that the next merge contacts it.
+        // JGroups treats members with the same view id as one partition, and contacts only one of them in a merge. A
+        // member that the last merge left behind could thus be missed again. Give it a view id of its own, so that it
+        // is contacted directly.
         super.addInfo(sender, leftOut ? new ViewId(sender, id.getId()) : id, name, address);
         if (address == null) {
             return;
@@ -217,13 +226,14 @@ final class PartitionMerger extends MERGE3 {
                     checkSoon();
                 }
             } else if (leftOut && id.getId() < mine.getViewId().getId()) {
-                // The sender missed our latest view, so resend the view. This triggers no reply and needs no rate
-                // limit. Do not use the address in the message, which could be forged.
+                // The sender missed our latest view, so report it again. The rate limit above only prevents endless
+                // exchanges of replies, and this report triggers no reply. Do not send it to the address in the
+                // message, which could be forged.
                 report(sender);
             }
         }
-        // Send our view to the other partition's coordinator, because only coordinators can lead a merge. It may not be
-        // a seed, so our regular reports might never reach it.
+        // Only coordinators can lead a merge, so tell the other partition's coordinator about our view. Our periodic
+        // reports go to known addresses such as the seeds, which may not include that coordinator.
         Address coordinator = id.getCreator();
         if (!coordinator.equals(sender)
                 && !coordinator.equals(mine.getCoord())
@@ -233,8 +243,9 @@ final class PartitionMerger extends MERGE3 {
     }
 
     /**
-     * Returns whether {@code member} is a backend that still follows a dead coordinator. A coordinator counts as dead
-     * if a new load balancer in our view has the same address.
+     * Returns whether {@code member} is a backend that has not noticed that its coordinator was replaced. The
+     * coordinator counts as replaced if it is missing from our view, and another load balancer in our view has its
+     * network address.
      */
     private static boolean followsPredecessor(Address member, Address coordinator, View mine) {
         return !mine.containsMember(member)
@@ -247,8 +258,8 @@ final class PartitionMerger extends MERGE3 {
     }
 
     /**
-     * Returns whether a member was left behind in a merge. In that case, its coordinator joined our view but the member
-     * did not.
+     * Returns whether a member was left behind when its partition merged with ours: the coordinator of its old
+     * partition is now in our view, but the member is not.
      */
     private static boolean isLeftOut(Address member, ViewId theirs, View mine) {
         return !mine.containsMember(member)
@@ -272,7 +283,7 @@ final class PartitionMerger extends MERGE3 {
             return null;
         }
         if (theirs.deepEquals(mine)) {
-            // The views now agree, so the sender's earlier report was outdated.
+            // The sender's view is the same as ours, so there is nothing to validate. Just record the response.
             view_rsps.add(sender, mine);
         } else if (mine.containsMember(sender) || rules.hasRoom(sender, mine)) {
             compare(sender, rules.withBelievableId(sender, theirs, mine), mine);
@@ -302,18 +313,20 @@ final class PartitionMerger extends MERGE3 {
     }
 
     /**
-     * Returns a minimal substitute for a member's reported view. The substitute lets the member join the merge, but not
-     * lead it or add other members.
+     * Returns the view to use in a merge when the view that {@code member} reported cannot be used as it is. The result
+     * omits the other members that were reported, so that {@code member} can rejoin but cannot lead the merge or bring
+     * others in.
      */
     private static View onlyItself(Address member, View theirs, View mine) {
         Address coordinator = mine.getCoord();
         long id = theirs.getViewId().getId();
-        // Make sure that the id differs from our own view's id. Otherwise JGroups would treat the two views as equal,
-        // even though their members differ.
+        // JGroups compares views by creator and number, not by members. The view built below names our coordinator as
+        // its creator, so it needs a different number, or it would be taken for our own view.
         long number = id == mine.getViewId().getId() ? id - 1 : id;
-        // If the member does not know our coordinator, it will ignore the coordinator's messages. Listing the member
-        // alone makes the merge leader contact it directly. That could also make the member the leader, so do it only
-        // if the member is a backend and our coordinator is a load balancer.
+        // Normally, list the member under our coordinator, which then speaks for it in the merge. That fails if the
+        // member does not know our coordinator, because it ignores the coordinator's messages. List such a member
+        // alone, so that it is contacted directly. A member listed alone is a candidate for merge leader, so do this
+        // only if it is a backend and our coordinator is a load balancer.
         return !theirs.containsMember(coordinator)
                         && MemberAddress.isLoadBalancer(coordinator)
                         && !MemberAddress.isLoadBalancer(member)
@@ -333,8 +346,9 @@ final class PartitionMerger extends MERGE3 {
     }
 
     /**
-     * Connects to the unknown members of another partition's view. A connection proves that a member exists, so the
-     * view can be accepted the next time it arrives.
+     * Connects to those members of a reported view whose existence we have not verified. They might be made up, so the
+     * view was not accepted. Once the connections prove that they are real, the next report of that view can be
+     * accepted.
      */
     private void contactUnknownMembers(View theirs) {
         if (!due(lastContact)) {

@@ -34,7 +34,10 @@ final class QueueBudget {
                 Math.min(senders * senderBytes, Runtime.getRuntime().maxMemory() / HEAP_PART));
     }
 
-    /** Returns the queue budget for members that have the cluster secret: 2 MiB per member and 8 MiB in total. */
+    /**
+     * Creates the budget for queued messages from members that authenticate with the cluster secret. Each sender may
+     * use 2 MiB, and all senders together up to 8 MiB.
+     */
     static QueueBudget ofSecrets() {
         return new QueueBudget(WireLimits.MESSAGE_BYTES, 4);
     }

@@ -12,8 +12,9 @@ import org.jgroups.util.TimeScheduler;
  */
 final class RetransmitTimer {
     /**
-     * The interval of JGroups' own retransmission timer, which keeps running slowly as a fallback. It closes unused
-     * connections and resends messages whose loss would otherwise go unnoticed.
+     * The interval to configure for JGroups' built-in timer. It is long because this class schedules the normal
+     * retransmissions. The built-in timer is still needed to close unused connections and to resend lost messages while
+     * our timer is stopped.
      */
     static final long IDLE_MILLIS = 30_000;
 

@@ -101,8 +101,9 @@ final class SeedDiagnosis {
         if (!seeds.read()) {
             return Optional.of(Kind.JOIN_PENDING.of("the seeds have not been read yet"));
         }
-        // Ignore seed names that do not resolve. Some name servers list only load balancers that are ready. If
-        // readiness depended on the name, the first load balancer would never become ready.
+        // A seed name that does not resolve must not make this member count as isolated, because an isolated load
+        // balancer is not ready. Some name servers list only ready load balancers, so the first one to start would wait
+        // forever.
         for (Map.Entry<String, List<IpAddress>> seed : seeds.bySeed().entrySet()) {
             for (IpAddress address : seed.getValue()) {
                 DialResult found = resultOf(address);
@@ -164,8 +165,8 @@ final class SeedDiagnosis {
     /**
      * Explains why connecting to a seed failed. Returns empty if there is nothing to report yet.
      *
-     * @param wouldFound whether this member is trying to create a new cluster. The message then also says if creating
-     *     one is ruled out
+     * @param wouldFound whether this member would start a new cluster if it found none. Some failures show that a
+     *     cluster already exists, and the message then adds that no second cluster will be started
      */
     private Optional<ClusterProblem> cause(DialResult found, long searchedNanos, boolean wouldFound) {
         String detail = found.detail();

@@ -43,10 +43,10 @@ import org.slf4j.LoggerFactory;
  * Finds the cluster by contacting the seed addresses. Previously seen load balancers are also tried, in case the seed
  * list is unavailable.
  *
- * <p>A backend never creates a cluster. It searches until it finds a coordinator.
+ * <p>If no other member is found, a load balancer creates a new cluster, whereas a backend keeps searching.
  *
- * <p>A load balancer creates a cluster if it finds no other members. If it finds a cluster that it cannot join, for
- * example because the secrets differ, it keeps searching.
+ * <p>A load balancer may also find a cluster that it cannot join, for example because the secrets differ. It then keeps
+ * searching rather than create a second cluster.
  */
 final class SeedDiscovery extends Discovery {
     /** Thrown if this member is closed while joining. */
@@ -137,8 +137,8 @@ final class SeedDiscovery extends Discovery {
         if (!initial) {
             return super.findMembers(members, initial, async, timeout);
         }
-        // Search until there is a result. Ignore the timeout parameter, which is intended for joining rather than
-        // searching.
+        // Repeat the search until it succeeds or is aborted. Each round is limited by SEARCH_MILLIS. The 'timeout'
+        // argument is not used, because JGroups passes its timeout for joining a cluster, not for finding one.
         long pause = PAUSE_MILLIS;
         long started = System.nanoTime();
         while (!givenUp) {
@@ -177,7 +177,8 @@ final class SeedDiscovery extends Discovery {
             }
             if (responses.isEmpty() && mayFound(started)) {
                 diagnosis.othersMissing(seeds.get());
-                // End the search, so that JGroups creates the cluster without waiting for more responses.
+                // Nobody has answered, and there is no reason to wait longer. Ending the search with no responses makes
+                // JGroups create a new cluster.
                 responses.done();
                 return true;
             }
@@ -189,8 +190,8 @@ final class SeedDiscovery extends Discovery {
     }
 
     /**
-     * Returns whether this load balancer may stop searching and create a new cluster. Returns false while a seed could
-     * still answer. Also returns false if a cluster already exists but cannot be joined.
+     * Returns whether this load balancer may conclude that no cluster exists, and create one. It may not while it is
+     * still waiting for a reply from a seed address, or if it has found a cluster that it was unable to join.
      */
     private boolean mayFound(long started) {
         long waited = System.nanoTime() - started;
@@ -300,7 +301,7 @@ final class SeedDiscovery extends Discovery {
         String line = addresses.isEmpty()
                 ? "looking for a load balancer, but the provider lists no addresses yet"
                 : "looking for a load balancer at " + String.join(", ", addresses);
-        // Skip the message if it is a repeat, or if the list is empty only because the seeds have not been loaded yet.
+        // Do not log the same line twice in a row. Also do not report an empty seed list before the list has been read.
         if ((resolved.read() || !addresses.isEmpty()) && !line.equals(logged)) {
             logged = line;
             LOG.info(line);

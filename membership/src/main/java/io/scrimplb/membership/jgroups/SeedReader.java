@@ -61,11 +61,11 @@ final class SeedReader implements AutoCloseable {
     private @Nullable Future<?> next;
 
     /**
-     * Creates a reader.
+     * Creates a reader that polls the list of seed addresses.
      *
-     * @param overwritten whether this process also writes the seed list. If so, reporting and repairing a corrupt list
-     *     is left to the writer
-     * @param longestSearchingMillis the maximum polling interval while searching
+     * @param overwritten true if another component of this process writes the list. That component reports and repairs
+     *     a corrupt list, so this reader does not
+     * @param longestSearchingMillis the maximum polling interval while {@code searching} is true
      * @param searching whether this member is searching for other members
      * @param whenRead called on the reader's thread after each poll; must not block
      * @param trouble called at the start of each outage of the seed source
@@ -122,7 +122,8 @@ final class SeedReader implements AutoCloseable {
             readOnce.countDown();
             whenRead.run();
         } catch (Throwable e) {
-            // The reader must never stop: without seeds this member may never find the others again.
+            // Record the failure and keep polling. Without up-to-date seed addresses, this member might never find the
+            // cluster again.
             failures.add(e);
         } finally {
             scheduleNext();

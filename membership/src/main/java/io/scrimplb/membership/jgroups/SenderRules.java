@@ -18,16 +18,13 @@ import org.jgroups.protocols.pbcast.GMS.GmsHeader;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which JGroups membership messages to accept, based on the sender's authenticated identity. Thread-safe. The
- * rules are:
+ * Decides which JGroups membership messages to accept, based on the sender's authenticated identity. Thread-safe.
  *
- * <ul>
- * <li>No member may join or leave on behalf of another.
- * <li>A member that uses a join token may not introduce other members.
- * <li>A member that uses a join token may be the coordinator only while all members are backends.
- * </ul>
+ * <p>No member may join or leave on behalf of another. Members that have only a join token are trusted less than those
+ * that know the cluster secret. They may not introduce other members, and may act as coordinator only while the cluster
+ * has no load balancer.
  *
- * <p>A rejection need not be final, because JGroups retransmits the message.
+ * <p>JGroups retransmits a rejected message, so the message can still be accepted after the membership has changed.
  */
 final class SenderRules implements NettyTransport.Gate {
     private static final short DISCOVERY_ID = ClassConfigurator.getProtocolId(TCPPING.class);
@@ -102,8 +99,9 @@ final class SenderRules implements NettyTransport.Gate {
     }
 
     /**
-     * Prevents a member that uses a join token from spreading false addresses. Its discovery responses are rejected,
-     * and its discovery requests are stripped of their payload.
+     * Checks a message from a member that has only a join token, and returns whether to accept it. Such a member is not
+     * trusted to report addresses, which both kinds of discovery message can carry. A discovery response is therefore
+     * rejected, and a discovery request is accepted with its payload removed.
      */
     private static boolean acceptableToDiscovery(Message message) {
         PingHeader discovery = message.getHeader(DISCOVERY_ID);

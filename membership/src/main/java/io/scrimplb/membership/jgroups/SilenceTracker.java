@@ -27,8 +27,8 @@ final class SilenceTracker<M> {
     private static final long NOT_ASKED = -1;
 
     /**
-     * Each check adds at most 500 ms to a member's silence. If more time has passed, this process was probably paused,
-     * which is not the member's fault.
+     * The most that one check may add to the time for which a member has been silent. Checks run every 500 ms, so a
+     * longer gap probably means that this process was paused and could not have heard from the member.
      */
     private static final long MAX_STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 

@@ -31,8 +31,8 @@ final class SuspectVerifier extends VERIFY_SUSPECT2 {
     }
 
     /**
-     * Schedules the next check of suspected members. The check declares a member dead if it has been silent for too
-     * long. The delay of 1.5 timeouts matches JGroups' average.
+     * Schedules a check that declares suspected members dead if they have been silent for too long. The check runs
+     * after 1.5 times the timeout, which is how long the superclass takes on average with its periodic timer.
      */
     private synchronized void plan() {
         if (running && !planned && !suspects.isEmpty()) {
@@ -41,7 +41,10 @@ final class SuspectVerifier extends VERIFY_SUSPECT2 {
         }
     }
 
-    /** Declares the overdue suspects dead, except those that may only be behind a firewall. */
+    /**
+     * Declares suspected members dead if they have not responded in time. A member whose connection was just reset gets
+     * more time, unless a third member has confirmed that it is gone, because the reset may have come from a firewall.
+     */
     @Override
     public void run() {
         extendDeadlines();

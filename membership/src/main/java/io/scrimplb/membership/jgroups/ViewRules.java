@@ -10,22 +10,28 @@ import org.jgroups.View;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Validates views sent by members that joined with a token, to keep out forged members. Such a view may list only
- * backends that are already in our view or connected to us. Thread-safe.
+ * Validates cluster views (membership lists) received from members that joined with a token. These senders are not
+ * fully trusted, and could list members that do not exist. Their views may therefore contain only backends that are
+ * already in our own view or connected to us. Thread-safe.
  */
 final class ViewRules {
     /**
-     * Maximum number of members that joined with a token. The limit keeps room in the cluster for members that have the
-     * cluster secret. Merging two partitions can overshoot the limit.
+     * Once this many members have joined with a token, no more are admitted that way. This leaves room for members that
+     * have the cluster secret. The number can still be exceeded when two parts of a split cluster merge, since each
+     * part admits members independently.
      */
     static final int MAX_RESTRICTED = 500;
     /**
-     * Maximum amount by which a received view id may exceed our own. The limit applies to senders that joined with a
-     * token.
+     * Maximum amount by which a view id may exceed our own, if the sender joined with a token and is therefore not
+     * fully trusted.
      */
     private static final long MAX_RESTRICTED_STEP = 1_000;
 
-    /** Maximum increase of the view id in one merge. The limit applies to members that joined with a token. */
+    /**
+     * Maximum amount by which a member that joined with a token can raise the view id when cluster partitions merge.
+     * View ids must keep increasing, so without a limit such a member could block all future views by reporting the
+     * highest possible id.
+     */
     static final long MAX_MERGE_STEP = 100_000;
 
     private final Function<UUID, @Nullable RemoteMember> peers;
@@ -40,8 +46,8 @@ final class ViewRules {
     }
 
     /**
-     * Returns whether a member joined with a join token. Also returns true if the member has no open connection,
-     * because its credentials are then unknown.
+     * Returns whether a member is subject to the restrictions on members that joined with a token. If the member has no
+     * open connection, its credentials are unknown, so it is treated as restricted to be safe.
      */
     boolean restricted(Address member) {
         RemoteMember peer = peer(member);
@@ -75,7 +81,10 @@ final class ViewRules {
                 .toList();
     }
 
-    /** Returns whether the view id {@code number} exceeds our own view id by at most {@code MAX_RESTRICTED_STEP}. */
+    /**
+     * Returns whether a received view id is plausible. It is implausible if it is more than {@code MAX_RESTRICTED_STEP}
+     * ahead of our own view id. Any id is accepted if we have no view yet.
+     */
     boolean near(long number, @Nullable View own) {
         return own == null || number <= own.getViewId().getId() + MAX_RESTRICTED_STEP;
     }
@@ -88,8 +97,8 @@ final class ViewRules {
     /**
      * Returns a member's view for use in a merge, capping its id if the member joined with a token.
      *
-     * <p>View ids must increase, so an attacker could block all future views by reporting the maximum id. The cap only
-     * slows down legitimate merges.
+     * <p>View ids must increase, so without the cap an attacker could block all future views by reporting the maximum
+     * id. If an honest member's id really is above the cap, merging takes longer but still succeeds.
      */
     View withBelievableId(Address member, View theirs, View own) {
         long highest = own.getViewId().getId() + MAX_MERGE_STEP;
@@ -98,7 +107,7 @@ final class ViewRules {
                 : theirs;
     }
 
-    /** Returns whether the member may join. Only the number of members with join tokens is limited here. */
+    /** Returns false if the joiner uses a join token and the cluster already has the maximum number of such members. */
     boolean hasRoom(Address joiner, @Nullable View own) {
         if (own == null || !restricted(joiner)) {
             return true;

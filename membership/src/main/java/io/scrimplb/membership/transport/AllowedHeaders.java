@@ -81,7 +81,8 @@ final class AllowedHeaders {
     }
 
     /**
-     * A MERGE3 header that requires a view ID in INFO messages. A missing ID would break JGroups' partition detection.
+     * A stricter version of the header of MERGE3, the JGroups protocol that detects partitions. It rejects incoming
+     * INFO messages that lack a view ID, because they would break that detection.
      */
     private static final class CheckedMergeHeader extends MERGE3.MergeHeader {
         @Override

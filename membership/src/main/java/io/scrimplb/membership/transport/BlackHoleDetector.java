@@ -34,8 +34,8 @@ final class BlackHoleDetector {
     static final int SMALL_BYTES = 1_200;
 
     /**
-     * Number of consecutive TCP retransmission timeouts that indicate dropped packets. Three take about 1.5 s, well
-     * within the 2.5 s heartbeat timeout.
+     * Number of consecutive TCP retransmission timeouts after which packets are assumed to be dropped. Three take about
+     * 1.5 s, so the problem is detected before the stalled connection hits the 2.5 s heartbeat timeout.
      */
     private static final int TIMEOUTS = 3;
 
@@ -159,7 +159,8 @@ final class BlackHoleDetector {
                 .filter(suspect -> !reported.contains(suspect.remote().getAddress()))
                 .toList();
         if (unreported.isEmpty()) {
-            // Return early, because reading the kernel's socket table is slow on a host with many connections.
+            // There is nothing to check, so avoid reading the kernel's socket table, which is slow on a host with many
+            // connections.
             return messages;
         }
         Map<Suspect, SendQueue> queues = sendQueues(unreported);

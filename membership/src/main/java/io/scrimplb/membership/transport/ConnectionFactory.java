@@ -56,7 +56,8 @@ final class ConnectionFactory {
         channel.config().setRecvByteBufAllocator(new ReadSizes());
         channel.pipeline().addLast(new ProtocolDetector(connection, connections, tunnels));
         if (connection.dialled() && handshakes.secured()) {
-            // On an incoming connection, ProtocolDetector adds TLS when the first byte arrives.
+            // Add TLS now for an outgoing connection. Incoming connections get it later, from ProtocolDetector, when
+            // their first byte arrives.
             channel.pipeline().addLast(TlsHandshakes.HANDLER, handshakes.client());
         }
         // The control handler comes last, because it closes the connection when an earlier handler throws.

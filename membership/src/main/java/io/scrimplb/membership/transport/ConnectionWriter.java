@@ -93,7 +93,10 @@ final class ConnectionWriter {
         return true;
     }
 
-    /** Returns whether the socket has reported an error while writing a frame. Such errors bypass the pipeline. */
+    /**
+     * Returns whether writing a frame has failed with a socket error. Netty reports such errors only to the write's
+     * future, so the pipeline's handlers do not see them.
+     */
     boolean hasFailed() {
         return failed;
     }
@@ -130,7 +133,10 @@ final class ConnectionWriter {
         return true;
     }
 
-    /** Sends the queued messages to {@code member}, in order. Messages addressed to a different member are dropped. */
+    /**
+     * Sends, in order, the messages that were queued while the connection was opening. {@code member} is the peer that
+     * actually answered. It may not be the expected one, so messages addressed to anyone else are dropped.
+     */
     void sendWaiting(Channel channel, UUID member) {
         releaseWaitingBytes();
         for (Waiting next = waiting.poll(); next != null; next = waiting.poll()) {
@@ -140,7 +146,10 @@ final class ConnectionWriter {
         }
     }
 
-    /** Returns the newest queued message, or null if fewer than two are queued. */
+    /**
+     * If several messages have piled up while waiting for the connection to open, returns the newest. Otherwise returns
+     * null.
+     */
     @Nullable
     Waiting lastOfSeveral() {
         return waiting.size() > 1 ? waiting.peekLast() : null;

@@ -24,8 +24,8 @@ final class Connections {
     private static final long OPEN_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     /**
-     * Maximum total size of incomplete frames on all connections. Once the limit is exceeded, a peer that leaves a
-     * frame incomplete is disconnected. Members of the cluster view are exempt.
+     * Limit on the memory that partly received frames may occupy, summed over all connections. While it is exceeded, a
+     * connection is closed if a read ends in the middle of a frame, unless the peer has already joined the cluster.
      */
     private static final long MAX_PARTIAL_BYTES = 8L * 1024 * 1024;
 

@@ -17,8 +17,8 @@ final class Connector {
     private static final int CONNECT_MILLIS = 3_000;
 
     /**
-     * If a connection attempt takes this long to fail, the retry needs no backoff. The attempt has already lasted as
-     * long as the longest backoff.
+     * A failed connection attempt is normally retried after a delay. If the attempt itself took at least this long, it
+     * has provided enough of a delay and can be retried at once.
      */
     private static final long WAITED_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -77,10 +77,11 @@ final class Connector {
     }
 
     /**
-     * Handles a failed connection attempt. Normally we do not retry until the next message is sent.
+     * Handles a failed connection attempt. Normally, the next attempt is made only when there is a new message to send,
+     * which may be a long time away.
      *
-     * <p>If the attempt was slow and messages piled up, we retry at once with the newest message. This speeds up
-     * recovery for members that rarely send messages.
+     * <p>If the attempt was slow to fail and several messages were queued meanwhile, we reconnect at once instead. Only
+     * the newest of those messages is kept for the new connection.
      */
     private void unreachable(
             InetSocketAddress address, DialAttempts.Dial dial, MemberConnection failed, Throwable cause) {

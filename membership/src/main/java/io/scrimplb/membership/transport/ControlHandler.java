@@ -35,7 +35,10 @@ final class ControlHandler extends ChannelInboundHandlerAdapter {
     private final int generation;
     private boolean begun;
 
-    /** Set if the peer has connected only to request a credential. Reset to null when the request arrives. */
+    /**
+     * The peer, if it has connected only to request a credential and we are still waiting for its request. Otherwise
+     * null.
+     */
     private @Nullable Applicant applicant;
 
     /** The peer's identity from the TLS handshake. Null before the handshake and in a cluster without a secret. */
@@ -250,8 +253,8 @@ final class ControlHandler extends ChannelInboundHandlerAdapter {
     }
 
     /**
-     * Returns whether an address that we connected to belongs to this host. If so, the address says nothing about where
-     * the member runs, because a local port can be forwarded to another machine.
+     * Returns whether an address that we connected to belongs to this host, or true if that is unknown. The caller must
+     * not take such an address for the peer's own, because the local port may be forwarded to another machine.
      */
     static boolean isOfThisHost(@Nullable InetAddress dialled) {
         try {

@@ -32,8 +32,8 @@ sealed interface ControlMessage {
      * The response that accepts a hello.
      *
      * @param version the negotiated protocol version
-     * @param certificate a DER certificate for the recipient to use instead of its join token; null if the recipient
-     *     did not join with a token
+     * @param certificate if the connecting member authenticated with a join token, a DER certificate with which it
+     *     authenticates from now on; otherwise null
      */
     record Welcome(int version, @JsonProperty("member") Self self, byte @Nullable [] certificate)
             implements ControlMessage {}

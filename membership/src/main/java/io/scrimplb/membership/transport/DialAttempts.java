@@ -18,7 +18,10 @@ final class DialAttempts {
     /** Maximum number of tracked addresses. */
     private static final int MAX_ADDRESSES = 4_096;
 
-    /** How long a refusal remains valid after the next attempt has become due. */
+    /**
+     * After "connection refused", we assume that nothing is listening at the address. The assumption lasts for the
+     * retry delay plus this long; by then, a new process may have started there.
+     */
     private static final long REFUSAL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     private final Map<InetSocketAddress, Dial> dials = new HashMap<>();
@@ -119,7 +122,10 @@ final class DialAttempts {
                 || (attempt != null && attempt.connecting() && attempt.createdNanos() - beforeNanos < 0);
     }
 
-    /** Returns whether the last attempt to connect was refused, and is recent enough to describe the current process. */
+    /**
+     * Returns whether the last attempt to connect ended with "connection refused". An old refusal does not count,
+     * because a process may have started listening at the address since.
+     */
     boolean refuses(InetSocketAddress address) {
         Dial dial = dials.get(address);
         return dial != null
@@ -129,8 +135,8 @@ final class DialAttempts {
 
     /** Records that the TCP connection is established but the peer has not responded yet. */
     void connected(InetSocketAddress address) {
-        // Do not overwrite an earlier result. An error such as "wrong secret" is more useful to the operator than
-        // "connected".
+        // Keep the result of the previous attempt until this one finishes. Otherwise, each retry would hide a useful
+        // error such as "wrong secret" behind "connected".
         results.putIfAbsent(address, DialResult.of(DialResult.Outcome.CONNECTED));
     }
 

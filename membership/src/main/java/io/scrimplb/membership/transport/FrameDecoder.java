@@ -73,8 +73,9 @@ final class FrameDecoder extends ByteToMessageDecoder {
     }
 
     /**
-     * Returns the highest frame kind that is currently allowed. Relayed connections cannot carry relay frames, so data
-     * passes through at most one relay.
+     * Returns the highest frame type code that this connection currently accepts. Frames for relaying data between
+     * other members have the highest codes. They are refused if this connection itself runs through a relay, so that
+     * relays cannot be chained.
      */
     private byte highestKind() {
         if (!connection.open()) {

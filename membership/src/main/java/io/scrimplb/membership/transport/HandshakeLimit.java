@@ -48,7 +48,10 @@ final class HandshakeLimit<C> {
         this.limit = limit;
     }
 
-    /** Adds a connection. Returns the evicted connection, which the caller must close, or null. */
+    /**
+     * Adds a connection. If the limit had already been reached, evicts another connection to make room and returns it
+     * for the caller to close. Otherwise returns null.
+     */
     @Nullable
     C enter(C newcomer, InetAddress from) {
         C victim = sources.size() >= limit ? victim() : null;

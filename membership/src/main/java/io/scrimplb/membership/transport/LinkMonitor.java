@@ -43,8 +43,8 @@ final class LinkMonitor {
     static final long CHECK_MILLIS = 500;
 
     /**
-     * The delay between checks when a relay search has just started. During this delay, a slow direct connection may
-     * still respond.
+     * The shortened interval between link checks just after a search for a relay starts. It is not zero, so that a
+     * direct connection that is merely slow gets a chance to respond before a relay is used.
      */
     private static final long SOON_MILLIS = 50;
 
@@ -67,26 +67,30 @@ final class LinkMonitor {
     private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /**
-     * Two durations of a relay search: the length of its fast initial phase, and its idle timeout. A search is idle
-     * while there is nothing to send.
+     * How long a new search for a relay probes at the fast rate. The same value is the search's idle timeout: it is
+     * abandoned if there has been nothing to send to the unreachable member for this long.
      */
     private static final long SEARCH_NANOS = TimeUnit.SECONDS.toNanos(3);
 
     /**
-     * Number of candidate relays that are probed in parallel. The candidates are replaced after {@code ROUNDS}
-     * attempts.
+     * How many members are asked at a time whether they can relay messages to an unreachable member. After {@code
+     * ROUNDS} unsuccessful attempts, other members are asked.
      */
     private static final int RELAYS_ASKED = 3;
 
     private static final int ROUNDS = 4;
 
     /**
-     * How many other backends a backend connects to when it has no member to ask. It chooses the first backends in the view, because
-     * they become the coordinators if the load balancers have really failed.
+     * How many other backends a backend connects to when it needs a relay and none of its connected members can act as
+     * one. It picks the first backends in the cluster view, since they are next in line to coordinate the cluster if
+     * the load balancers have failed.
      */
     private static final int BACKENDS_DIALLED = 2;
 
-    /** How long a relay must be in use before the direct link counts as broken. */
+    /**
+     * When the direct link to a member fails, messages are relayed through a third member. The link is reported as
+     * broken only after the relay has been needed for this long, so that brief interruptions are ignored.
+     */
     private static final long BROKEN_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /**
@@ -98,8 +102,8 @@ final class LinkMonitor {
     private static final long NEVER_LINKED_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     /**
-     * How long a connection between load balancers may be idle before a heartbeat is requested. A dead load balancer
-     * must be noticed quickly, because every change involves all load balancers.
+     * How long a connection between load balancers may be idle before a heartbeat is requested. The time is short
+     * because changes to shared state wait for every load balancer, so a dead one delays them until it is noticed.
      */
     private static final long QUIET_LOAD_BALANCERS_MILLIS = 1_000;
 
@@ -172,8 +176,9 @@ final class LinkMonitor {
     }
 
     /**
-     * Returns how long a connection may be idle before it is pinged. For a current cluster member, the time is long
-     * enough that a regular heartbeat usually arrives first.
+     * Returns how long a connection may be idle before it is pinged. Members of the cluster view already exchange
+     * heartbeats, so for them the time is slightly longer than the heartbeat interval. A ping is then needed only if a
+     * heartbeat is late.
      */
     private long pingAfterNanos(MemberConnection connection) {
         return !connections.isViewed(connection.peer())
@@ -202,8 +207,9 @@ final class LinkMonitor {
     }
 
     /**
-     * Pings a member that has left a heartbeat or several probes unanswered. The connection's idle time alone would trigger the ping too late, because handshakes
-     * and relayed frames reset it although the failure detector does not see them.
+     * Pings a member at once, because it has left a heartbeat or several probes unanswered. Normally a ping is sent
+     * only when the connection is idle. However, handshakes and relayed frames can keep a connection busy while the
+     * failure detector hears nothing from the member.
      */
     void testLink(UUID member) {
         MemberConnection connection = connections.with(member);
@@ -292,8 +298,9 @@ final class LinkMonitor {
     }
 
     /**
-     * Returns whether a connection is unresponsive. On a direct connection, any data since the last ping is a sign of
-     * life. A relayed connection must answer the ping itself, because the relay could be delivering old data.
+     * Returns whether the member at the other end seems unresponsive. On a direct connection, any data received since
+     * the last ping shows that it is alive. Through a relay, only the reply to the ping counts, because other data may
+     * have been queued at the relay before the member failed.
      */
     private boolean isSilent(MemberConnection connection) {
         return connection.relayed()
@@ -302,9 +309,11 @@ final class LinkMonitor {
     }
 
     /**
-     * Starts or prolongs the search for a relay that can reach {@code member}.
+     * Starts searching for a third member that can relay messages to {@code member}. If a search is already running,
+     * resets its idle timeout.
      *
-     * @return the search, or null if this process and {@code member} are both backends
+     * @return the search, or null if this process and {@code member} are both backends, because messages between
+     *     backends are not relayed
      */
     private @Nullable Search search(UUID member, long now) {
         if (!usesRelays(member)) {
@@ -345,7 +354,8 @@ final class LinkMonitor {
         }
         List<Relays.Route> routes = new ArrayList<>(search.routes.values());
         search.routes.clear();
-        // The fastest relay to respond may still fail to forward messages. Shuffle to give other relays a chance.
+        // A relay may answer probes but still fail to forward messages. Try the relays in random order, so that such a
+        // relay is not chosen every time.
         Collections.shuffle(routes);
         routes.sort(Comparator.comparing(route -> route.relay().restricted()));
         for (Relays.Route route : routes) {
@@ -356,8 +366,8 @@ final class LinkMonitor {
         }
         List<RemoteMember> candidates = candidates(member, search);
         if (candidates.isEmpty() && own == Role.BACKEND) {
-            // A backend normally has no connections to other backends, so it must open some before it can ask for a
-            // relay.
+            // None of the connected members can act as a relay. Other backends might, but backends are not normally
+            // connected to each other, so connect to a few of them first.
             connections.backendsInView().stream()
                     .limit(BACKENDS_DIALLED)
                     .filter(backend -> connections.at(backend) == null)
@@ -367,7 +377,8 @@ final class LinkMonitor {
         for (RemoteMember relay : candidates) {
             relays.probe(relay.id(), member);
             if (search.rounds == ROUNDS) {
-                // The probes may be unanswered because the relay itself has failed.
+                // Several rounds of probes through this relay have gone unanswered. Ping the relay, in case it has
+                // failed rather than the member we are trying to reach.
                 testLink(relay.id());
             }
         }

@@ -7,11 +7,11 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Lists the machines that were recently refused because their credential has expired or been revoked. Unauthenticated
- * clients are never recorded. Thread-safe.
+ * Lists the machines that were recently refused because their credential has expired or been revoked. Clients that
+ * present no genuine credential are not listed. Thread-safe.
  */
 final class LockedOutMachines {
-    /** A machine is forgotten if it makes no attempt for this long. */
+    /** A refused machine is removed from the list if it does not try to connect again within this time. */
     static final long REMEMBERED_NANOS = TimeUnit.SECONDS.toNanos(20);
 
     static final int MAX_MACHINES = 30;
@@ -32,8 +32,8 @@ final class LockedOutMachines {
         List<TrustPort.LockedOut> known = list(nowNanos);
         Attempt before = attempts.get(key);
         if (before != null) {
-            // Keep the name from the first attempt. Otherwise a machine could trigger endless alerts by reporting a new
-            // name each time.
+            // This machine was refused before. Update the time, but keep the name that it gave then. A new name raises
+            // a new alert, so a machine could otherwise trigger endless alerts by changing its name.
             attempts.put(key, new Attempt(before.machine(), nowNanos));
         } else if (known.size() < MAX_MACHINES
                 && known.stream()

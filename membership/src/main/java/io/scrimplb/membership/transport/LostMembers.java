@@ -9,7 +9,11 @@ import java.util.concurrent.ConcurrentHashMap;
 /**
  * Remembers the members whose last connection has just ended without a goodbye message.
  *
- * <p>A normal close comes from the member's own machine, and is taken as a sign that the process has died. A reset can also come from a firewall, so such a loss remains in doubt until a third member confirms it or it expires. Methods must be called on the event loop unless stated otherwise.
+ * <p>If the connection ended with a TCP FIN, the member's own machine closed it, so the process is assumed to have
+ * died. A TCP reset is weaker evidence, because a firewall may have sent it. After a reset, the loss is therefore "in
+ * doubt" until another member confirms it or the entry expires.
+ *
+ * <p>Methods must be called on the event loop unless stated otherwise.
  */
 final class LostMembers {
     private final Map<UUID, Long> lostNanos = new HashMap<>();

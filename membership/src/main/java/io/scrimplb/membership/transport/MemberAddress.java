@@ -103,8 +103,8 @@ public final class MemberAddress {
     }
 
     /**
-     * Returns whether the role claimed in an address matches the role encoded in the member id. The id is
-     * authenticated, whereas the rest of the address could be forged.
+     * Returns whether the two copies of the role in a JGroups address agree. One is the top bit of the member id, which
+     * is authenticated. The other is the separate {@code role} byte, which could be forged.
      */
     private static boolean roleFits(org.jgroups.util.UUID id, byte role) {
         return id.getMostSignificantBits() < 0 == (role == LOAD_BALANCER);

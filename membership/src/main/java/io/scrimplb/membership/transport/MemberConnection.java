@@ -24,8 +24,8 @@ final class MemberConnection {
     private static final long CLOSE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     /**
-     * How long to watch for packet loss after sending a large message. This is longer than the cluster takes to drop a
-     * silent member.
+     * Some networks drop only large packets, which makes the peer appear silent. This is how long after sending a large
+     * message that cause is still considered. It exceeds the time that the cluster takes to remove a silent member.
      */
     private static final long RECENT_NANOS = TimeUnit.SECONDS.toNanos(15);
 
@@ -106,8 +106,8 @@ final class MemberConnection {
     }
 
     /**
-     * Returns whether the rate limit allows answering another ping or relay frame. These frames are cheap to send, and
-     * no other limit covers them.
+     * Returns whether another ping or relay frame from the peer may be answered. A peer that has only a join token is
+     * rate-limited, because it could otherwise flood us with these frames. Other peers are always answered.
      */
     boolean mayAnswer() {
         return !peer().restricted() || answers.take(TimeUnit.NANOSECONDS.toMillis(System.nanoTime()));
@@ -229,7 +229,8 @@ final class MemberConnection {
     /** Tells the peer why it is refused, and closes the connection. */
     void refuse(RefusalReason reason, String detail) {
         if (!closed()) {
-            // A load balancer normally finds its own address among the seeds.
+            // Do not report a connection from this process to itself. It is expected, because the seed addresses that a
+            // load balancer dials usually include its own.
             if (reason != RefusalReason.ITSELF) {
                 report(
                         reason == RefusalReason.OTHER_VERSION
@@ -243,14 +244,17 @@ final class MemberConnection {
     /** Records that the channel has closed. */
     void channelClosed() {
         if (state == State.OPENING && dialled()) {
-            // The peer closed the connection without answering. Record only that it was reachable: it may just be
-            // restarting or have too many connections.
+            // The peer accepted the TCP connection but closed it during the handshake. It may just be restarting or
+            // have too many connections, so record CONNECTED (meaning reachable) rather than a refusal.
             result = DialResult.of(DialResult.Outcome.CONNECTED);
         }
         ended();
     }
 
-    /** Releases the channel for use as a tunnel, leaving it open. Returns false if the handshake has already ended. */
+    /**
+     * Gives up the channel without closing it, so that it can be used as a tunnel instead. This is possible only during
+     * the handshake; afterwards, the method returns false.
+     */
     boolean detach() {
         if (state != State.OPENING) {
             return false;

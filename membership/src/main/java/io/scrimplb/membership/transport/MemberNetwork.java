@@ -39,7 +39,10 @@ public final class MemberNetwork implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(MemberNetwork.class);
 
     private static final long CLOSE_MILLIS = 250;
-    /** Shutdown timeout of the event loop. {@link #close} does not wait this long. */
+    /**
+     * How long the event loop may take to shut down. {@link #close} waits only briefly, and leaves the shutdown to
+     * finish in the background.
+     */
     private static final long LOOP_END_MILLIS = 5_000;
 
     private final ProtocolVersions versions;
@@ -118,7 +121,10 @@ public final class MemberNetwork implements AutoCloseable {
         return member instanceof org.jgroups.util.UUID id ? links.quietMillis(MemberAddress.uuid(id)) : 0;
     }
 
-    /** Returns whether the connection to a member was just reset, and no third member has confirmed that it is gone. */
+    /**
+     * Returns whether our connection to a member was just reset, and we are still waiting for another member to confirm
+     * that it is gone. Until then, it may be only our own link that has failed.
+     */
     public boolean awaitsRelay(Address member) {
         return member instanceof org.jgroups.util.UUID id && links.awaitsRelay(MemberAddress.uuid(id));
     }
@@ -131,8 +137,8 @@ public final class MemberNetwork implements AutoCloseable {
     }
 
     /**
-     * Returns whether the address is known to lead to a current member, including this process. The answer is based on
-     * past connections rather than on advertised addresses.
+     * Returns whether an earlier connection to this address reached either this process or a member that is currently
+     * in the cluster. The addresses that members advertise are not consulted.
      */
     public boolean leadsIntoView(InetSocketAddress at) {
         UUID member = connections.dials().memberAt(at);

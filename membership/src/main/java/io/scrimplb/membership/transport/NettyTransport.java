@@ -30,9 +30,11 @@ import org.jgroups.util.MessageBatch;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A JGroups transport that runs on a {@link MemberNetwork}. Messages omit the addresses and the cluster name, because
- * these are known from the connection; see {@link MessageCodec}. A member's network address is part of its JGroups
- * address, so there is no address cache that could be poisoned.
+ * A JGroups transport that runs on a {@link MemberNetwork}. Messages omit the sender, recipient and cluster name,
+ * because these are known from the connection; see {@link MessageCodec}.
+ *
+ * <p>JGroups normally learns from other members which IP address belongs to a member's ID, and an attacker could supply
+ * a false one. Here, the IP address and port are embedded in the ID (the JGroups address) itself.
  */
 public final class NettyTransport extends TP {
     /** Decides which messages JGroups gets to see. */
@@ -152,7 +154,10 @@ public final class NettyTransport extends TP {
         }
     }
 
-    /** Returns whether a suspected member may still be found through a relay. May be called on any thread. */
+    /**
+     * Returns whether the connection to a member was just lost, but the member may still be reachable with a third
+     * member acting as a relay. May be called on any thread.
+     */
     public boolean awaitsRelay(Address member) {
         return viewed.size() > 2 && network.awaitsRelay(member);
     }
@@ -260,7 +265,8 @@ public final class NettyTransport extends TP {
                 urgent = false;
             }
             if (!msg_processing_policy.process(message, urgent) && urgent) {
-                // JGroups drops an urgent message if no thread is free. Release the dropped message's reservations.
+                // JGroups had no free thread and dropped this urgent message. Stop counting it against the sender's
+                // limits on messages and bytes in progress.
                 budget.leaveUrgent(from.id());
                 budget.leave(from.id(), bytes);
             }
@@ -271,8 +277,8 @@ public final class NettyTransport extends TP {
         public void connected(RemoteMember peer) {
             gate.connected(peer);
             if (started && viewed.containsKey(peer.id())) {
-                // A new connection shows that the member is alive, so cancel any suspicion. Do not wait for JGroups'
-                // liveness check, which may have been lost with the old connection.
+                // JGroups may suspect that this member has died, but the new connection proves otherwise. Tell JGroups
+                // so, because its own "are you alive?" message may have been lost with the old connection.
                 VERIFY_SUSPECT2 verification = getProtocolStack().findProtocol(VERIFY_SUSPECT2.class);
                 thread_pool.execute(() -> verification.unsuspect(peer.address()));
             }
@@ -284,8 +290,8 @@ public final class NettyTransport extends TP {
             if (!started || viewed.containsKey(peer.id())) {
                 return;
             }
-            // This peer is not in the view, so schedule the removal of its state. JGroups itself cleans up only at the
-            // next view change, which may be days away.
+            // JGroups discards a peer's state only when the cluster view changes. This peer is not in the view, so its
+            // departure causes no such change, and we must clean up ourselves.
             getTimer().schedule(() -> forget(peer), FORGET_MILLIS, TimeUnit.MILLISECONDS);
         }
 

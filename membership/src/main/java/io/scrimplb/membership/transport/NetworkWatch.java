@@ -66,8 +66,8 @@ final class NetworkWatch implements AutoCloseable {
         private final Predicate<InetAddress> onThisHost;
 
         /**
-         * The addresses found on this host's interfaces at the last check. Other addresses are never reported as lost,
-         * because some work without an interface (Linux AnyIP).
+         * The addresses in use that were assigned to a network interface at the last check. Only these can be reported
+         * as lost. An address that was never on an interface may still work, as with Linux AnyIP.
          */
         private Set<InetAddress> had = Set.of();
 
@@ -99,8 +99,8 @@ final class NetworkWatch implements AutoCloseable {
     /**
      * Starts a background check for network faults if one is due. Must be called on the event loop.
      *
-     * <p>An unanswered ping triggers a check immediately. If this host has lost its address, it must reconnect before
-     * its peers declare it dead.
+     * <p>An unanswered ping makes a check due at once, because the cause may be that this host has lost its IP address.
+     * It must then reconnect quickly, before its peers declare it dead.
      */
     void sweep() {
         long now = System.nanoTime();

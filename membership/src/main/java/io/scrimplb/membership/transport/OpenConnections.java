@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The open connections, grouped by member. Methods must be called on the event loop unless stated otherwise.
  *
- * <p>If two members connect to each other at the same time, they briefly have two connections. They receive on both and
- * send on the newer one.
+ * <p>There is normally one connection per member. If two members connect to each other at the same time, they briefly
+ * have two. Each member then accepts messages from both connections, but sends only on the newer connection.
  */
 final class OpenConnections {
     /** Maximum number of connected members that are not in the view, such as joining members. */
@@ -67,8 +67,9 @@ final class OpenConnections {
     }
 
     /**
-     * Returns a connection to the member that advertises the address, or null if there is none. Members with a join
-     * token are ignored, because they could advertise any address.
+     * Returns a connection to the member that advertises the address, or null if there is none. Members that joined
+     * with a token are ignored. They are not fully trusted, and could advertise another member's address to intercept
+     * its messages.
      */
     @Nullable
     MemberConnection withMemberAt(InetSocketAddress address) {
@@ -145,10 +146,12 @@ final class OpenConnections {
     }
 
     /**
-     * Returns whether this member should close the connection as a duplicate.
+     * Returns whether to close this connection because there is a second one to the same peer. Only the side that
+     * opened a connection may close it for this reason.
      *
-     * <p>If each member opened a connection, the member with the higher id closes its own. If this member opened both,
-     * it closes the older one. A direct and a relayed connection are not duplicates; see {@link LinkMonitor}.
+     * <p>If we opened both, we close the older connection. If each side opened one, the side with the higher member id
+     * closes the connection that it opened. The two must be both direct or both relayed; a mixed pair is left to {@link
+     * LinkMonitor}.
      */
     private boolean isSpare(MemberConnection connection, long now) {
         if (!connection.dialled() || now - connection.openedNanos() < DOUBLE_NANOS) {

@@ -40,7 +40,8 @@ final class ProtocolDetector extends ChannelInboundHandlerAdapter {
     /**
      * Creates the detector.
      *
-     * @param tunnels null if the cluster has no secret
+     * @param tunnels provides the TLS handler for incoming connections; null if the cluster has no secret and therefore
+     *     does not use TLS
      */
     ProtocolDetector(MemberConnection connection, Connections connections, @Nullable Tunnels tunnels) {
         this.connection = connection;
@@ -77,7 +78,8 @@ final class ProtocolDetector extends ChannelInboundHandlerAdapter {
                 return;
             }
             if (tunnels != null && !connection.dialled()) {
-                // Add TLS only now, so that a connection that sends nothing costs almost nothing.
+                // The TLS handler is expensive, so it is not created until the peer's first bytes arrive. Silent
+                // connections then use almost no memory.
                 ctx.pipeline().addAfter(ctx.name(), TlsHandshakes.HANDLER, tunnels.server(MAX_BYTES));
             }
         }

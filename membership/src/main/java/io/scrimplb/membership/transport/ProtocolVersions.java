@@ -12,8 +12,8 @@ import org.jgroups.Version;
  */
 public record ProtocolVersions(int least, int greatest, String stream) {
     /**
-     * The versions that this program supports. Version 3 must stay excluded, because its load balancers may forward a
-     * client's forged {@code Scrimp-Cgi} header, which backends and child load balancers trust.
+     * The cluster protocol versions that this program supports. Do not add version 3. Backends and child load balancers
+     * trust the {@code Scrimp-Cgi} header, and a version 3 load balancer may pass on one that a client has forged.
      */
     public static final ProtocolVersions OWN = new ProtocolVersions(4, 4, Version.printVersion());
 

@@ -11,12 +11,13 @@ import java.util.function.LongSupplier;
  * Limits the size of JGroups' receive queues, which are otherwise unbounded. There is a limit per sender and a total
  * limit. A message that does not fit is dropped, and JGroups requests a retransmission. Thread-safe.
  *
- * <p>A sender's queue can stall when JGroups has no free thread. Only a new message restarts the queue, so a stalled
- * queue accepts one extra message even when full.
+ * <p>If JGroups has no free thread to process a sender's queue, it tries again only when the next message is added. A
+ * full queue would then be stuck forever. A queue that has stopped moving is therefore allowed one message beyond its
+ * limit.
  */
 final class ReceiveBudget {
 
-    /** The total limit: 32 MiB, or a twelfth of a small heap. */
+    /** The limit for all senders combined: a twelfth of the maximum heap size, but no more than 32 MiB. */
     static final long TOTAL_BYTES = Math.min(32L << 20, Runtime.getRuntime().maxMemory() / 12);
 
     /** The limit per sender. */
@@ -42,7 +43,9 @@ final class ReceiveBudget {
 
     private final LongSupplier nanos;
     private final AtomicLong total = new AtomicLong();
-    /** The part of the total that belongs to senders with join tokens. */
+    /**
+     * The number of queued bytes from senders that joined with a token. These bytes are also counted in {@code total}.
+     */
     private final AtomicLong tokens = new AtomicLong();
 
     private final ConcurrentMap<UUID, Waiting> bySender = new ConcurrentHashMap<>();
@@ -107,8 +110,9 @@ final class ReceiveBudget {
     }
 
     /**
-     * Reserves a thread for an urgent message until {@link #leaveUrgent} is called. Returns false if the message must
-     * be queued behind the sender's other messages.
+     * Asks whether an urgent message may bypass its sender's queue, which takes a thread of its own. If so, call {@link
+     * #leaveUrgent} after processing it. Returns false if the sender already occupies too many threads, in which case
+     * the message must be queued like any other.
      */
     boolean enterUrgent(UUID sender) {
         boolean[] entered = {false};

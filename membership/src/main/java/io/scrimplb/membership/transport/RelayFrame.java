@@ -8,13 +8,13 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A frame that two members exchange through a relay. The fields are encoded in declaration order, and the address has a
- * one-byte length prefix.
+ * A frame that one member sends to another by way of a third member, the relay. The fields are encoded in declaration
+ * order, and {@code seenAt} has a one-byte length prefix.
  *
- * @param member the recipient in a frame sent to the relay, or the original sender in a forwarded frame
+ * @param member the recipient while the frame travels to the relay. The relay replaces it with the sender
  * @param circuit the random id of the relayed connection
  * @param sequence the zero-based number of a {@link Type#DATA} frame, per circuit and direction
- * @param seenAt in a forwarded frame, the sender's IP address as seen by the relay, if known
+ * @param seenAt the sender's IP address, which the relay fills in if it is known
  */
 record RelayFrame(
         Type type,
@@ -24,8 +24,8 @@ record RelayFrame(
         @Nullable InetAddress seenAt,
         byte[] data) {
     /**
-     * Maximum number of data bytes in one frame. This keeps the whole frame smaller than {@link
-     * Frames#MAX_NEWCOMER_BYTES}.
+     * Maximum number of data bytes in one frame. Even with its header, the frame must fit within {@link
+     * Frames#MAX_NEWCOMER_BYTES}, the stricter size limit for a member that is still joining with a token.
      */
     static final int MAX_DATA_BYTES = 8 * 1024;
 
@@ -40,7 +40,10 @@ record RelayFrame(
         /** Opens a relayed connection. */
         OPEN,
         DATA,
-        /** Ends a relayed connection. As the answer to a probe, it means that the relay has lost the member too. */
+        /**
+         * Ends a relayed connection. A relay also sends this frame in reply to a probe if it cannot reach the requested
+         * member.
+         */
         CLOSE
     }
 

@@ -35,8 +35,8 @@ final class Relays {
     static final long TOKEN_REFILL_MILLIS = 40;
 
     /**
-     * Combined rate limit for forwarding frames from all members with join tokens: a burst of 2,000, then 1,000 per
-     * second.
+     * Members that have only a join token share this rate limit, in addition to their individual limits. In total, this
+     * relay forwards a burst of 2,000 of their frames, and then 1,000 per second.
      */
     private static final int TOKENS_BURST = 2_000;
 
@@ -46,7 +46,10 @@ final class Relays {
      */
     private static final int MAX_OF_ONE = 2;
 
-    /** Maximum number of connections through a relay that joined the cluster with a token. */
+    /**
+     * Maximum number of connections through one relay if that relay is not fully trusted, because it has only a join
+     * token rather than the cluster secret.
+     */
     static final int MAX_THROUGH_TOKEN = 8;
 
     /**
@@ -59,8 +62,9 @@ final class Relays {
     private static final long PROBE_CIRCUIT = 0;
 
     /**
-     * The dummy source address of all relayed connections. The handshake limit evicts connections from the busiest
-     * address first. Sharing one address keeps a flood of relayed connections from evicting direct connections.
+     * The dummy source address of all relayed connections. When too many handshakes are in progress, connections are
+     * dropped from the address that has the most. Because relayed connections share one address, a flood of them
+     * displaces only other relayed connections, not direct ones.
      */
     private static final InetAddress ALL_RELAYS = new InetSocketAddress(0).getAddress();
 
@@ -115,10 +119,9 @@ final class Relays {
     }
 
     /**
-     * Relays a frame from one member to another.
-     *
-     * <p>A load balancer's probe cannot be relayed if there is no connection to the recipient yet. The caller should
-     * then connect, so that the next probe gets through.
+     * Relays a frame from one member to another, or drops it if we have no connection to the recipient. If the dropped
+     * frame was a load balancer's probe, the caller should connect to the recipient, so that the next probe gets
+     * through.
      *
      * @return the address to connect to, or empty if no new connection is needed
      */
@@ -135,8 +138,8 @@ final class Relays {
             send(sender.id(), Frames.FROM_RELAY, RelayFrame.of(Type.CLOSE, frame.member(), frame.circuit()));
         }
         if (frame.type() == Type.PROBE && fromLoadBalancer && !sender.restricted() && address != null) {
-            // We are not connected to the probe's destination, so ask the caller to connect. This is common, because
-            // backends do not normally connect to each other.
+            // We are not connected to the probe's destination, so ask the caller to connect. This is common when both
+            // this relay and the destination are backends, which do not normally connect to each other.
             return Optional.of(address);
         }
         return Optional.empty();
@@ -160,8 +163,9 @@ final class Relays {
     void received(MemberConnection from, RelayFrame frame) {
         RemoteMember relay = from.peer();
         Circuit circuit = new Circuit(relay.id(), frame.member(), frame.circuit());
-        // Trust the reported peer address only if the relay has the cluster secret. A forged address could let a tenant
-        // announce endpoints on someone else's machine.
+        // The relay reports the peer's IP address, and a peer may announce endpoints at its own address. A false report
+        // could thus give a tenant access to someone else's machine, so believe only relays that know the cluster
+        // secret.
         Route route = new Route(relay, frame.member(), relay.restricted() ? null : frame.seenAt());
         End end = ends.get(circuit);
         boolean ofOpenCircuit = end != null && (frame.type() == Type.DATA || frame.type() == Type.CLOSE);
@@ -223,8 +227,8 @@ final class Relays {
     }
 
     private void open(Route route, Circuit circuit, boolean dialled) {
-        // Ignore the address reported by the relay if it would point to this host. For example, 127.0.0.1 really means
-        // the relay's host.
+        // The relay reports the address at which it sees the other member. Ignore that address if, used from here, it
+        // would lead to our own host. For example, by 127.0.0.1 the relay means its host, not ours.
         InetAddress seenAt = ControlHandler.isOfThisHost(route.seenAt()) ? null : route.seenAt();
         RelayedChannel channel =
                 new RelayedChannel(circuit, dialled, seenAt, frame -> send(circuit.relay(), Frames.TO_RELAY, frame));

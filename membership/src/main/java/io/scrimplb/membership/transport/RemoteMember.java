@@ -16,8 +16,9 @@ import org.jspecify.annotations.Nullable;
  * @param address the member's JGroups address
  * @param grant the permissions in the member's certificate
  * @param credential the credential that the member presented
- * @param remote the member's verified IP address, or null. For a member with a join token, an outgoing connection to
- *     our own host does not count as verification
+ * @param remote the member's IP address as observed on a connection, or null if unknown. If we reached a member with a
+ *     join token by connecting to our own host, that address is disregarded, because the port could be forwarded to
+ *     another machine
  */
 public record RemoteMember(
         UUID id,

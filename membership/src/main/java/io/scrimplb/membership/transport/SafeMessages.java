@@ -40,7 +40,10 @@ public final class SafeMessages extends MessageFactory {
 
     private SafeMessages() {}
 
-    /** Installs the restrictions. Must be called before the process opens its first JGroups channel. Idempotent. */
+    /**
+     * Restricts the classes and message types that JGroups will deserialize. Must be called before the process opens
+     * its first JGroups channel. Idempotent.
+     */
     public static void install() {
         // Block Java deserialisation of all classes. The property must be set early, because JGroups reads it only on
         // first use.
@@ -80,8 +83,8 @@ public final class SafeMessages extends MessageFactory {
     }
 
     /**
-     * Returns the size of a message's payload. The size is known for byte arrays and for received messages. Other
-     * messages count as 0.
+     * Returns the size of a message's payload in bytes. Returns 0 for an outgoing message whose payload is an object,
+     * since its size is unknown until it is serialized.
      */
     static int payloadBytes(Message message) {
         if (message instanceof ProtocolObject object) {
@@ -150,8 +153,8 @@ public final class SafeMessages extends MessageFactory {
         private static final short MUTABLE_DIGEST = ClassConfigurator.getMagicNumber(MutableDigest.class);
         private static final short SEQNO_LIST = ClassConfigurator.getMagicNumber(SeqnoList.class);
         /**
-         * Maximum number of messages that one retransmission request may ask for. Each message costs a lookup. JGroups
-         * asks for at most 1,024.
+         * Maximum number of messages that one retransmission request may ask for. This bounds the work that a malicious
+         * peer can cause. Legitimate requests stay far below the limit, since JGroups asks for at most 1,024.
          */
         private static final int MAX_REQUESTED = 16 * 1024;
 

@@ -5,9 +5,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Limits the total unsent data across all connections. Each connection may buffer a few MiB for a peer that is not
- * reading, and there may be hundreds of connections. Above the limit, a connection accepts a message only if its buffer
- * is empty. Thread-safe.
+ * Limits the total unsent data across all connections. The per-connection limit of a few MiB is not enough, because
+ * there may be hundreds of connections. A connection with nothing buffered may always send a message, even above the
+ * total limit, so that stalled peers cannot block healthy ones. Thread-safe.
  */
 final class SendBudget {
     /** The total limit: 32 MiB, or an eighth of the direct memory if that is less. */

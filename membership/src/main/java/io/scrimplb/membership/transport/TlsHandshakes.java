@@ -166,8 +166,8 @@ final class TlsHandshakes implements AutoCloseable {
                         : DialResult.Outcome.NOT_A_MEMBER;
             }
             if (cause instanceof RejectedExecutionException) {
-                // We had no free thread for the handshake, so the failure says nothing about the peer. Report only that
-                // connecting worked.
+                // The handshake failed because we had no free thread, which is not the peer's fault. All we know about
+                // the peer is that it accepted the TCP connection.
                 return DialResult.Outcome.CONNECTED;
             }
             if (refusesCertificate(cause)) {

@@ -23,9 +23,11 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies credential changes to open connections. It closes the connections and tunnels of revoked members. After a
- * secret rotation, both sides exchange their new certificates over the existing connection, so that no member has to
- * leave the cluster. All methods except those of {@link TrustPort} run on the event loop.
+ * Applies credential changes to open connections. When a member's credential is revoked, its connections and tunnels
+ * are closed. When the cluster secret is rotated, members get new certificates, which they send to each other over
+ * their existing connections so that they can stay connected.
+ *
+ * <p>All methods except those of {@link TrustPort} run on the event loop.
  */
 final class TrustMonitor implements TrustPort {
     /**
@@ -116,8 +118,9 @@ final class TrustMonitor implements TrustPort {
     }
 
     /**
-     * Starts watching a tunnel, so that it is closed if the peer's credential becomes invalid. Losing the cluster
-     * connection to the peer does not close the tunnel. May be called on any thread.
+     * Starts watching a tunnel, so that it is closed if the peer's credential becomes invalid. A tunnel has to be
+     * watched separately, because it stays open when the cluster connection to the same peer ends. May be called on any
+     * thread.
      */
     void tunnelOpened(Channel tunnel, VerifiedMember proof) {
         tunnels.put(tunnel, new Peer(proof, 0));
@@ -198,7 +201,8 @@ final class TrustMonitor implements TrustPort {
             }
             peer.shown = null;
         } catch (TrustException e) {
-            // This member may not have the new secret yet, so keep the chain and verify it again later.
+            // If the chain is based on an unknown secret, the peer may have learned of a secret rotation before we did.
+            // Keep such a chain and verify it again later.
             peer.shown = e.reason() == TrustException.Reason.OTHER_SECRET ? chain : null;
         }
     }

@@ -26,8 +26,8 @@ import javax.net.ssl.SSLParameters;
 /**
  * Provides TLS for tunnels, using the cluster's certificates. Stateless.
  *
- * <p>BoringSSL is used if available. Small processes run without the JVM's optimizing compiler, which makes the JDK's
- * own encryption slow.
+ * <p>The native BoringSSL library is preferred if it is available. The JDK's encryption is fast only with the JVM's
+ * optimizing compiler, which we turn off in processes with little memory.
  */
 final class TunnelTls {
     /** The ALPN name of the tunnel protocol. */
@@ -72,8 +72,8 @@ final class TunnelTls {
                         PROTOCOL))
                 .build();
         try {
-            // Use newHandler() rather than newEngine(). Its engine can decrypt several TLS records per call and accepts
-            // partial records.
+            // Take the engine from newHandler(). Unlike an engine from newEngine(), it can decrypt several TLS records
+            // per call and accepts partial records.
             return context.newHandler(ByteBufAllocator.DEFAULT).engine();
         } finally {
             // The engine keeps its own reference to the context.
@@ -82,8 +82,9 @@ final class TunnelTls {
     }
 
     /**
-     * Verifies that the peer has the cluster secret. A valid certificate is not enough, because members with join
-     * tokens have certificates too. They must not reach this backend's applications.
+     * Verifies that the peer has the cluster secret, as every load balancer does. A valid certificate does not prove
+     * this, because less trusted members that joined with a token have certificates too. Those members must not reach
+     * this backend's applications.
      */
     private static final class LoadBalancerCheck extends ChannelInboundHandlerAdapter {
         private final Credentials credentials;

@@ -104,9 +104,9 @@ final class Tunnels implements TunnelPort {
     }
 
     /**
-     * Chooses a TLS engine according to the connection type: tunnel, enrollment or member. The type is found by
-     * searching the raw ClientHello bytes for an ALPN name. A false match is harmless, because the handshake then
-     * fails.
+     * Chooses the TLS engine for an incoming connection. Tunnels, enrollments and ordinary member connections share one
+     * port and differ in their ALPN protocol name. This class searches the ClientHello for that name without parsing
+     * it. If the name happens to occur in another field, the wrong engine is chosen and the handshake merely fails.
      */
     private final class EngineChoice extends SslClientHelloHandler<String> {
         EngineChoice(int maxHelloBytes) {
@@ -136,8 +136,8 @@ final class Tunnels implements TunnelPort {
                 default -> handshakes.server();
             };
             if (tls == null) {
-                // This protocol is not being served, so close the connection. Do not log it: a backend may simply have
-                // connected while the load balancer was still starting.
+                // The client wants a tunnel or an enrollment, but no handler is registered for that. Close the
+                // connection without logging, since this is normal while the load balancer is starting.
                 ctx.close();
             } else {
                 ctx.pipeline().replace(this, TlsHandshakes.HANDLER, tls);

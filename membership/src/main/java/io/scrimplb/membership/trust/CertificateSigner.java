@@ -9,7 +9,8 @@ import java.util.Optional;
 import javax.security.auth.x500.X500Principal;
 
 /**
- * A certificate issuer: either the cluster's CA or the holder of a join token.
+ * The name and key used to sign member certificates. They belong either to the cluster's CA or to a join token, which
+ * has a signing key of its own.
  *
  * @param name the issuer name in signed certificates
  * @param key the signing key, which is never logged or sent

@@ -29,9 +29,9 @@ final class CertificateWriter {
      */
     private static final int SERIAL_BITS = 127;
     /**
-     * Certificates are valid from the epoch and never expire (RFC 5280, 4.1.2.5). An expiry date would add no security,
-     * because a member with the secret can issue a new certificate at any time. It could also lock out a member whose
-     * clock is wrong.
+     * Certificates are valid from 1970 and never expire (RFC 5280, 4.1.2.5), so that a wrong clock cannot lock out a
+     * member. Expiry would add no security, because anyone who knows the cluster secret can issue a new certificate at
+     * any time.
      */
     private static final String NOT_BEFORE = "700101000000Z";
 

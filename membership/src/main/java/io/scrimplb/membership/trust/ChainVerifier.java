@@ -103,7 +103,7 @@ record ChainVerifier(List<ClusterAuthority> trusted) {
                 new CredentialRef(credential, authority.fingerprint()));
     }
 
-    /** Derives a credential ID from a public key. The result is the member ID without hyphens. */
+    /** Derives a credential ID from a public key. It is the first 128 bits of the key's fingerprint, in hexadecimal. */
     static String keyId(PublicKey key) {
         return memberId(key).toString().replace("-", "");
     }

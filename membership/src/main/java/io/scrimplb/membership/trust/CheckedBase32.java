@@ -4,11 +4,11 @@ import java.util.Arrays;
 import java.util.Optional;
 
 /**
- * Crockford's base 32 encoding (without i, l, o and u), plus four check characters. A text can have up to 31
- * characters.
+ * Crockford's base 32 encoding (without i, l, o and u), with four check characters appended to detect typing errors. An
+ * encoded text can have up to 31 characters in total.
  *
- * <p>Up to four wrong characters are always detected. Larger errors are missed with a probability of one in 2^20.
- * Missing or extra characters are detected by checking the length.
+ * <p>A text with one to four wrong characters always fails the check. A text with more wrong characters has a chance of
+ * one in 2^20 of passing. Missing or extra characters are detected by comparing the length with the expected length.
  *
  * <p>The check uses a shortened Reed-Solomon code over GF(32), with the generator (x−1)(x−α)(x−α²)(x−α³).
  */

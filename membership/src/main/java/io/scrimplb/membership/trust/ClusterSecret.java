@@ -14,16 +14,19 @@ import javax.crypto.spec.PBEKeySpec;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The secret shared by all cluster members: either a generated secret or a passphrase. Immutable. The {@link
- * #toString()} method does not reveal the secret.
+ * The cluster's shared secret: either a generated secret or a passphrase. Immutable. The {@link #toString()} method
+ * does not reveal the secret.
  *
  * <p>A generated secret consists of the prefix {@code scrimp-secret-}, 26 base-32 characters (130 bits) and a
- * four-character checksum; see {@link CheckedBase32}. A mistyped generated secret is rejected, rather than mistaken for
- * a passphrase.
+ * four-character checksum; see {@link CheckedBase32}. Text that starts with something resembling this prefix must be a
+ * valid generated secret. This keeps a mistyped secret from being accepted as a passphrase.
  */
 public final class ClusterSecret {
     static final String PREFIX = "scrimp-secret-";
-    /** The prefix of admin API tokens, defined here so that such a token is never accepted as a secret. */
+    /**
+     * The prefix of admin API tokens. This class uses it to reject an API token that is supplied as the cluster secret
+     * by mistake.
+     */
     public static final String API_TOKEN_PREFIX = "scrimp-api-";
     /** Length of the key that is derived from a human-chosen secret. */
     private static final int STRETCHED_BYTES = 32;
@@ -100,8 +103,9 @@ public final class ClusterSecret {
         if (body.isPresent() && lower.length() == PREFIX.length() + BODY_CHARS && lower.startsWith(PREFIX)) {
             return new ClusterSecret(PREFIX + body.get(), true);
         }
-        // This looks like a generated secret with a typo: either the checksum is valid, or the prefix is nearly right.
-        // Reject it instead of treating it as a passphrase. (Only one passphrase in a million has a valid checksum.)
+        // Reject a mistyped generated secret instead of treating it as a passphrase. If the typo is in the prefix, the
+        // checksum is still valid, which is true of only one real passphrase in a million. If the typo is elsewhere,
+        // the prefix is still recognizable.
         if (body.isPresent() || resemblesPrefix(lower)) {
             throw refused("it contains a typing error; copy the exact output of 'scrimp secret', which is " + PREFIX
                     + " and " + BODY_CHARS + " characters");
@@ -137,8 +141,8 @@ public final class ClusterSecret {
     }
 
     /**
-     * Derives a key from the secret. A passphrase is stretched first, so the key offers no shortcut for guessing the
-     * passphrase.
+     * Derives a key from the secret. A passphrase first goes through a deliberately slow hash, so even an attacker who
+     * obtains the key can test passphrase guesses only slowly.
      *
      * @param purpose a label; different labels yield independent keys
      */

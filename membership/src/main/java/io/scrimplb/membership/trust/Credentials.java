@@ -43,9 +43,10 @@ public final class Credentials {
      * The current certificates and signing keys.
      *
      * @param own this process's certificate chains in order of preference; never empty
-     * @param retired the chains for former cluster secrets. They let a machine with an outdated secret verify this
-     *     member and request a new credential
-     * @param signers the signers, keyed by CA fingerprint; empty for a member with a join token
+     * @param retired this process's chains under former cluster secrets. They are presented only during enrollment, so
+     *     that a machine that knows only an old secret can trust us when it requests a new credential
+     * @param signers the objects that issue certificates, keyed by CA fingerprint; empty if this member has only a join
+     *     token
      */
     private record State(List<Identity> own, List<Identity> retired, Map<String, CertificateSigner> signers) {
         ChainVerifier verifier() {
@@ -66,10 +67,10 @@ public final class Credentials {
     }
 
     /**
-     * Creates the credentials of a member with the cluster secret. This takes up to half a second per human-chosen
-     * secret.
+     * Creates the credentials of a member that knows the cluster secret. Deriving keys from a secret that a person
+     * chose is deliberately slow, and takes up to half a second per secret.
      *
-     * @param previous the old secret, which is also accepted and used during a rotation; otherwise null
+     * @param previous the old secret, which remains valid while the cluster changes to the new one; null at other times
      */
     public static Credentials of(ClusterSecret secret, @Nullable ClusterSecret previous) {
         return of(
@@ -82,7 +83,8 @@ public final class Credentials {
      * Creates the credentials of a member that holds one or more cluster secrets.
      *
      * @param accepted the valid secrets, most preferred first; at least one
-     * @param retired former secrets. They only let enrolling machines verify this member
+     * @param retired former secrets, kept so that a machine with an outdated secret can still verify this member when
+     *     it requests a new credential
      * @param credential the ID used to revoke this member; empty to use the process's own ID
      */
     public static Credentials of(List<ClusterSecret> accepted, List<ClusterSecret> retired, String credential) {
@@ -187,7 +189,10 @@ public final class Credentials {
         return TlsEngines.server(chooser(now.own()), new MemberTrustManager(now.verifier()), protocols);
     }
 
-    /** Creates the server engine for an {@link EnrollmentClient}. Untrusted clients can complete this handshake. */
+    /**
+     * Creates the server engine for a connection from an {@link EnrollmentClient}. Such a client is asking for a
+     * credential, so the handshake accepts any client key. Call {@code applicantOf} afterwards to identify the client.
+     */
     public SSLEngine enrollmentEngine() {
         State now = state;
         List<Identity> all =
@@ -216,7 +221,8 @@ public final class Credentials {
     /**
      * The components that a non-JDK TLS library needs for one handshake.
      *
-     * @param trust a trust manager that does not check ALPN
+     * @param trust verifies the peer's certificate. Unlike the trust manager for JDK engines, it does not also check
+     *     the protocol negotiated through ALPN
      * @param serverName the SNI name that a client should send
      */
     public record EngineParts(KeyManager keys, TrustManager trust, SNIServerName serverName) {}
@@ -231,7 +237,8 @@ public final class Credentials {
     }
 
     /**
-     * Returns the peer's verified identity. This is fast after a handshake, because the JDK caches verified signatures.
+     * Returns the peer's identity, which it obtains by verifying the session's certificate chain again. This is cheap,
+     * because the JDK has cached the signature checks from the handshake.
      *
      * @param session the session of a completed handshake
      */
@@ -278,9 +285,9 @@ public final class Credentials {
     }
 
     /**
-     * Issues a certificate for a member that joined with a token. The certificate has the same role and claims as the
-     * token but does not expire, so the member can reconnect for as long as its process runs. The caller must first
-     * check that the token has not expired.
+     * Issues a certificate that lets a member reconnect even after its join token has expired. The certificate grants
+     * the token's role and claims. It has no expiry time, but is tied to a key that exists only as long as the member's
+     * process. The caller must check that the token is still valid now.
      *
      * @param proof the result of {@link #proofOf} for a member with a join token
      * @throws IllegalStateException if {@link #canCertify} is false

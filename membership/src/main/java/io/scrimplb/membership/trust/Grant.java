@@ -8,9 +8,11 @@ import java.util.Optional;
 /**
  * The permissions in a member's certificate.
  *
- * @param role the only allowed role; empty for a member with the cluster secret, which may have any role
- * @param claims the limits on the member's applications
- * @param joinsUntil the expiry of the member's join token, if any
+ * @param role the role to which the member is restricted, or empty if it may take any role, as members with the cluster
+ *     secret may
+ * @param claims the limits on the applications that the member may announce
+ * @param joinsUntil the time until which the member may join the cluster, such as the expiry of its join token; empty
+ *     for no limit
  */
 public record Grant(Optional<Role> role, Claims claims, Optional<Instant> joinsUntil) {
     /** The unrestricted grant of members with the cluster secret, and of all members in a cluster without a secret. */
@@ -28,8 +30,8 @@ public record Grant(Optional<Role> role, Claims claims, Optional<Instant> joinsU
     }
 
     /**
-     * Returns whether the member may join at the given time. Members that have already joined are not affected by
-     * expiry.
+     * Returns false if the member's join token has expired by the given time. Expiry only prevents joining; it does not
+     * affect members that are already in the cluster.
      */
     public boolean mayJoin(Instant now) {
         return joinsUntil.isEmpty() || now.isBefore(joinsUntil.get());

@@ -25,12 +25,12 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A certificate extension that stores a {@link Grant} as JSON. Certificates with unknown JSON fields are rejected,
- * because those fields might be restrictions from a newer version.
+ * A certificate extension that stores a {@link Grant} as JSON. A certificate with unknown JSON fields is rejected,
+ * because a newer program version may have added them to restrict the holder, and ignoring them would grant too much.
  *
- * @param kind the certificate type
- * @param grant the permissions. A token's grant has a role and an expiry time. A member's grant never expires, and its
- *     role is optional
+ * @param kind whether the certificate belongs to a join token or to a member
+ * @param grant the permissions. For a token, they include a role and an expiry time. For a member, they never expire
+ *     and the role is optional
  * @param credential the id used for revocation, or empty to derive the id from the certificate's key
  */
 record GrantExtension(Kind kind, Grant grant, String credential) {
@@ -183,8 +183,8 @@ record GrantExtension(Kind kind, Grant grant, String credential) {
                         + VERSION + "; upgrade the older of the two members");
             }
             Fields fields = JsonBinding.STANDARD.fromTree(json, Fields.class);
-            // Reject unknown fields and nulls. Parsing silently drops them, so serialize the result and compare it with
-            // the input.
+            // The parser silently drops unknown fields and null values, but we must reject them. To detect them,
+            // convert the parsed object back to JSON and compare that with the input.
             if (!MAPPER.readTree(JsonBinding.STANDARD.toText(fields)).equals(json)) {
                 throw malformed("has unknown or empty fields");
             }

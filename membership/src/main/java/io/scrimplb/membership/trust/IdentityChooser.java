@@ -48,7 +48,10 @@ final class IdentityChooser extends X509ExtendedKeyManager {
         this.identities = List.copyOf(identities);
     }
 
-    /** Returns the SNI name that tells a server which CAs the client trusts, in order of preference. */
+    /**
+     * Encodes the CAs that a client trusts, in order of preference, as a made-up SNI host name. The server reads this
+     * name to choose a certificate that the client will accept.
+     */
     static SNIServerName hintAt(List<ClusterAuthority> trusted) {
         return new SNIHostName(
                 trusted.stream().map(ClusterAuthority::hint).collect(Collectors.joining(HINT_SEPARATOR)) + HINT_SUFFIX);

@@ -167,7 +167,7 @@ public final class JoinToken {
         try {
             return read(dense, ByteBuffer.wrap(payload, 1, payload.length - 1));
         } catch (GeneralSecurityException e) {
-            // The checksum is correct, so this is not a typing error.
+            // The text passed the checksum test above, so the message does not suggest a typing error.
             throw refused("it is not a valid token from 'scrimp token create'");
         }
     }
@@ -184,8 +184,8 @@ public final class JoinToken {
     }
 
     /**
-     * Returns the token's permissions. Use the result only for display, because enforcement is up to the load
-     * balancers.
+     * Returns the permissions stated in the token, for informing its holder. Do not rely on a check made on the
+     * holder's machine for security; the load balancers enforce the permissions themselves.
      */
     public Grant grant() {
         return proof.grant();
@@ -218,7 +218,10 @@ public final class JoinToken {
         return certificate;
     }
 
-    /** Returns the signer for the certificates of processes that use this token. */
+    /**
+     * Returns a signer that uses the token's private key. A process that joins with this token uses the signer to issue
+     * its own certificate.
+     */
     CertificateSigner signer() {
         return new CertificateSigner(certificate.getSubjectX500Principal(), key);
     }

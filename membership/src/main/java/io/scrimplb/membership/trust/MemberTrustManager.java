@@ -23,8 +23,8 @@ final class MemberTrustManager extends X509ExtendedTrustManager {
     /**
      * Creates a trust manager.
      *
-     * @param checksProtocol whether to check the ALPN protocol during the handshake, which is possible only with the
-     *     JDK's engine. If false, the caller checks the protocol afterwards
+     * @param checksProtocol whether to verify the negotiated ALPN protocol along with the certificate. This works only
+     *     with the JDK's {@code SSLEngine}. With another engine, pass false and verify the protocol after the handshake
      */
     MemberTrustManager(ChainVerifier verifier, boolean checksProtocol) {
         this.verifier = verifier;

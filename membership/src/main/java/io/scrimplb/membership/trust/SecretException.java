@@ -20,7 +20,8 @@ public final class SecretException extends Exception {
     }
 
     /**
-     * Returns the message without the leading setting name, for callers that got the value from a different setting.
+     * Returns the reason alone. The full message is prefixed with the setting that usually holds the value, such as
+     * {@code join-token}, which would be misleading if the value came from elsewhere.
      */
     public String reason() {
         return reason;

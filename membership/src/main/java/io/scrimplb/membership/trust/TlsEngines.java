@@ -26,8 +26,8 @@ final class TlsEngines {
         "TLS_AES_128_GCM_SHA256", "TLS_CHACHA20_POLY1305_SHA256", "TLS_AES_256_GCM_SHA384"
     };
     /**
-     * Turns off TLS session tickets. The JDK sends no tickets if the session timeout exceeds seven days, the maximum
-     * ticket lifetime (RFC 8446, 4.6.1). This is an optimization, not a security measure.
+     * A session timeout that stops the JDK from sending TLS session tickets, because it exceeds the maximum ticket
+     * lifetime of seven days (RFC 8446, 4.6.1). Cluster members never resume sessions, so tickets would be wasted work.
      */
     private static final int NO_TICKETS_SECONDS = 7 * 24 * 3600 + 1;
 

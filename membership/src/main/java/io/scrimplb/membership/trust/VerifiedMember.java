@@ -10,7 +10,8 @@ import java.util.UUID;
  * @param memberId the first 128 bits of the SHA-256 hash of the public key (SubjectPublicKeyInfo)
  * @param key the public key. Each process generates a new key
  * @param grant the permissions in the member's certificate
- * @param credential the credential used to join. It also identifies the cluster secret that issued it
+ * @param credential identifies the credential with which the member joined, and the cluster secret under which that
+ *     credential was issued
  */
 public record VerifiedMember(UUID memberId, PublicKey key, Grant grant, CredentialRef credential) {
     public String authority() {

@@ -90,8 +90,9 @@ public final class ClaimsJson {
     }
 
     /**
-     * A token's allowed domains, ports and addresses as strings. The fields {@code domains} and {@code ports} are
-     * required, because defaulting to an empty list would allow everything.
+     * A token's allowed domains, ports and addresses as strings. For {@code domains} and {@code ports}, an empty list
+     * means no restriction. Both fields are therefore required in JSON, so that omitting one cannot accidentally allow
+     * everything.
      */
     public record Texts(
             @JsonProperty(required = true) List<String> domains,

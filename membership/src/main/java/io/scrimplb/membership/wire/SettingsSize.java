@@ -7,8 +7,8 @@ import com.fasterxml.jackson.core.JsonToken;
 import java.io.IOException;
 
 /**
- * Enforces the size limit for an application's settings. Large settings could slow down every request. Error pages do
- * not have that effect, so they are exempt from the limit.
+ * Limits the size of an application's settings, because large settings could slow down every request. The settings can
+ * also contain custom error pages. These do not slow down requests, so they are not counted.
  */
 public final class SettingsSize {
 

@@ -31,7 +31,8 @@ public final class WireCodec {
 
     /**
      * The name of the JSON field for the time at which an announcement was sent, in epoch milliseconds on the sender's
-     * clock. The receiver uses it to compute the age of containers.
+     * clock. The receiver compares it with the container timestamps in the announcement, which gives each container's
+     * age even if the two machines' clocks differ.
      */
     private static final String SENT_AT = "sent-at";
 
@@ -105,7 +106,7 @@ public final class WireCodec {
     /**
      * Returns how many of an announcement's applications fit in one message, counting from the start of the list.
      *
-     * @param token whether the announcing member has a join token
+     * @param token whether the sender joined with a token, in which case its messages have a lower size limit
      */
     public int fitting(Announcement announcement, boolean token) {
         int room = token

@@ -12,15 +12,15 @@ public final class WireLimits {
     /** Maximum size of a JSON message. */
     public static final int MESSAGE_BYTES = 1024 * 1024;
     /**
-     * Maximum size of a JSON message if the sender uses a join token. Messages this small are never fragmented, so they
-     * need no reassembly buffer.
+     * Maximum size of a JSON message from a member that joined with a token. Such members are less trusted, so their
+     * messages must fit in one fragment and cannot tie up the receiver's memory for reassembly.
      */
     public static final int TOKEN_MESSAGE_BYTES = 60_000;
     /** Maximum nesting depth of objects and arrays. Our messages have six levels. */
     public static final int DEPTH = 8;
     /**
-     * Maximum content length of a message between load balancers. The limit leaves room for a private key and ten 4 kB
-     * certificates, even after two rounds of base64 encoding.
+     * Maximum content length of a message between load balancers. It is sized for sharing a TLS certificate: a private
+     * key and a chain of ten 4 kB certificates fit, including the encoding overhead.
      */
     public static final int MESSAGE_CHARS = 64 * 1024;
     /** The valid topic names for messages between load balancers. */
@@ -56,8 +56,8 @@ public final class WireLimits {
     public static final int PAGE_BYTES = 60_000;
 
     /**
-     * Maximum number of pieces when settings are split for sending. Error pages count three times, because JSON
-     * escaping can triple their size.
+     * Maximum number of strings into which an application's settings are split for sending. The settings include the
+     * error pages, whose size limit is tripled here to allow for JSON escaping.
      */
     static final int SETTINGS_PIECES = (SETTINGS_CHARS + 3 * PAGE_BYTES) / STRING_CHARS + 1;
     /**
@@ -66,8 +66,8 @@ public final class WireLimits {
      */
     public static final int CLAIMS = 64;
     /**
-     * Bytes reserved in an announcement for everything except applications. Most of this space is for the member's
-     * permissions, which a load balancer adds when relaying the announcement.
+     * Bytes of an announcement message that the sender may not fill with applications. Most of them are kept free so
+     * that a load balancer can add the sender's permissions when it relays the message.
      */
     static final int ENVELOPE_BYTES = 24 * 1024;
     /** Replaces {@code ENVELOPE_BYTES} for senders that use a join token. */

@@ -60,8 +60,8 @@ public interface Balancer {
      * Returns the endpoint selected by the request's sticky cookie or hash key. Returns null if that endpoint is
      * unknown, stopped or already tried.
      *
-     * <p>A non-null result is binding, even if the endpoint may be failing. If the endpoint is full, the request must
-     * wait.
+     * <p>If an endpoint is returned, the caller must use it, even if it shows signs of failing. If it is at capacity,
+     * the request must wait for it instead of going elsewhere.
      */
     default @Nullable Endpoint session(Pick pick) {
         return null;
@@ -73,8 +73,8 @@ public interface Balancer {
     }
 
     /**
-     * Returns whether the endpoint runs a standby version of the application and currently gets no requests. Returns
-     * false while traffic is failing over to that version.
+     * Returns whether the endpoint gets no requests because its version of the application is on standby. During a
+     * failover, a standby version does get requests, so the result is then false.
      *
      * @param nowNanos the current {@link System#nanoTime()}
      */
@@ -83,8 +83,8 @@ public interface Balancer {
     }
 
     /**
-     * Returns whether the request could fail over to a standby version of the application. A standby version gets
-     * traffic only when the active versions have stopped.
+     * Returns whether the application has a standby version that could take this request if the active versions stopped
+     * responding.
      */
     default boolean hasSuccessor(Pick pick) {
         return false;
@@ -149,7 +149,8 @@ public interface Balancer {
         if (policy instanceof BalancePolicy.Sticky sticky) {
             return new StickyBalancer(all, compile(sticky.first(), all, cursor, tokens), tokens, sticky.cookie());
         }
-        // Leave out endpoints with weight 0, which can be reached only with an existing sticky cookie.
+        // The policies below never pick an endpoint with weight 0. Only the sticky policy above uses such an endpoint,
+        // for clients whose cookie already names it.
         List<Endpoint> endpoints =
                 all.stream().filter(endpoint -> endpoint.weight() > 0).toList();
         if (policy instanceof BalancePolicy.RoundRobin) {

@@ -29,11 +29,12 @@ final class Candidates {
     }
 
     /**
-     * Returns the best endpoint for a request. The criteria are, in order:
+     * Returns the best endpoint for a request. Each of the following criteria breaks ties in the previous one:
      *
      * <ol>
-     * <li>Health. Endpoints that pass {@link Pick#suits} rank highest, followed by those that pass {@link
-     * Endpoint#fit}. The rest are ranked by the severity of their problems.
+     * <li>Health. Endpoints with no known problem ({@link Endpoint#fit}) come first, and the rest are ranked by the
+     * severity of their problems. An endpoint in slow start gets the top rank for only a fraction of requests; see
+     * {@link Pick#suits}.
      * <li>The {@code order} comparator.
      * <li>A weighted random choice.
      * </ol>

@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class ExpectedWait {
     /**
-     * To count as faster, an endpoint must beat the other's expected wait by more than 25%. Without this margin, a tiny
-     * advantage would attract all requests.
+     * An endpoint counts as faster than another only if its expected wait is less than this fraction of the other's.
+     * Without this margin, a tiny advantage would attract all requests.
      */
     private static final double CLEARLY = 0.75;
 
@@ -25,8 +25,8 @@ final class ExpectedWait {
     static final long LEAST_NANOS = 1_000_000;
 
     /**
-     * An endpoint counts as slower than another if at least 60% of its recent responses were slower (five out of
-     * eight). If both endpoints are idle, the threshold is 100%.
+     * The fraction of an endpoint's recent responses that must have taken clearly longer than another endpoint's
+     * typical response for it to count as the slower one. Used when at least one of the two has requests in flight.
      */
     private static final double MOST = 0.6;
 
@@ -38,8 +38,8 @@ final class ExpectedWait {
     /** @param noticeableNanos response time differences up to this value are ignored */
     ExpectedWait(List<Endpoint> endpoints, long noticeableNanos) {
         this.noticeableNanos = noticeableNanos;
-        // Compute the mean weight per backend. An endpoint that is a child load balancer counts once for each backend
-        // behind it.
+        // Compute the mean weight per backend. An endpoint may itself be a load balancer with several backends behind
+        // it, so divide by the total number of backends, not of endpoints.
         long behind = 0;
         double weights = 0;
         for (Endpoint endpoint : endpoints) {
@@ -67,11 +67,12 @@ final class ExpectedWait {
     }
 
     /**
-     * Returns whether {@code endpoint} is clearly slower than {@code other}. Normally, most of its recent responses
-     * must have been slower.
+     * Returns whether most recent responses of {@code endpoint} took clearly longer than a typical response of {@code
+     * other}.
      *
-     * <p>If both endpoints are idle, all recent responses must have been slower. The test is stricter because under low
-     * load the losing endpoint gets no requests at all.
+     * <p>If neither has a request in flight, this must hold for all recent responses, not just most. A wrong verdict
+     * matters more under such light load, because the supposedly faster endpoint is always free and would get every
+     * request.
      */
     private boolean isSlower(Endpoint endpoint, Endpoint other, long nanosOfOther, long nowNanos) {
         boolean quiet = endpoint.state().inFlight() + other.state().inFlight() == 0;

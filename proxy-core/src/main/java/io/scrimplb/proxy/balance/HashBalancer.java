@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class HashBalancer implements Balancer {
     /**
-     * Number of table slots to try before scanning all endpoints. Even with half of the endpoints unusable, the scan is
-     * almost never needed.
+     * How many slots of the hash table to try in search of a usable endpoint for a key. If none has one, all endpoints
+     * are scanned instead. That almost never happens, even with half of the endpoints unusable.
      */
     private static final int PLACES = 32;
 
@@ -27,8 +27,9 @@ final class HashBalancer implements Balancer {
     private final AtomicInteger cursor;
 
     /**
-     * The lookup table. A table takes 64 KiB, so none is built until the application gets its first request. After
-     * that, replacement tables are built eagerly on the control thread, because building takes milliseconds.
+     * The lookup table. It takes 64 KiB, so an application gets none until its first request. Once the application has
+     * had traffic, each new balancer for it builds the table in its constructor, on the control thread. That spares
+     * requests the few milliseconds that building takes.
      *
      * <p>The soft reference lets the JVM discard the table when memory is low. Otherwise, untrusted members could fill
      * the heap by announcing many applications. A discarded table is rebuilt on demand.
@@ -36,8 +37,8 @@ final class HashBalancer implements Balancer {
     private volatile SoftReference<MaglevTable> table = new SoftReference<>(null);
 
     /**
-     * @param cursor zero if the application has never received a request. If nonzero, the constructor builds the lookup
-     *     table right away
+     * @param cursor a counter that outlives this balancer and is nonzero once the application has received a request.
+     *     In that case more requests are likely, so the lookup table is built now rather than on first use
      */
     HashBalancer(List<Endpoint> endpoints, HashKey key, AtomicInteger cursor) {
         this.cursor = cursor;

@@ -10,7 +10,7 @@ import io.scrimplb.proxy.endpoint.Endpoint;
 public record Rating(Measure measure, double value) {
     /** The quantity that a rating measures. */
     public enum Measure {
-        /** Requests and sessions in flight, normalized to a weight of 100. */
+        /** The endpoint's requests and sessions in flight, multiplied by 100 and divided by its weight. */
         LOAD("load"),
         /** Expected response time in seconds, including queueing. */
         EXPECTED_WAIT("expected-wait-seconds"),

@@ -20,8 +20,9 @@ final class RoundRobinBalancer implements Balancer {
     private static final double GOLDEN_SECTION = (Math.sqrt(5) - 1) / 2;
 
     /**
-     * Maximum number of step sizes to try when looking for an even rotation. In tests with random weights, this was
-     * enough that no endpoint waited more than 3 times its average interval.
+     * Maximum number of candidates to try for the step size, which determines how evenly the endpoints are interleaved.
+     * With this limit, tests with random weights found no gap between two picks of an endpoint longer than 3 times its
+     * average gap.
      */
     private static final int MAX_STEPS_TRIED = 64;
 
@@ -52,7 +53,8 @@ final class RoundRobinBalancer implements Balancer {
         if (endpoints.length == 0) {
             return null;
         }
-        // Skip unusable endpoints. This spreads their requests over the remaining endpoints by weight.
+        // If an endpoint is unusable when its turn comes, advance to the next turn. The remaining endpoints then share
+        // its requests in proportion to their weights.
         int skips = Math.min(length(), MAX_SKIPS);
         for (int i = 0; i < skips; i++) {
             Endpoint due = due(cursor.getAndIncrement());
@@ -94,8 +96,11 @@ final class RoundRobinBalancer implements Balancer {
     }
 
     /**
-     * Returns the step size that interleaves the endpoints most evenly. A step size is good if the continued fraction
-     * of {@code length / step} has only small terms. The search starts at the golden section of {@code length}.
+     * Returns how many slots each pick advances in a cycle of {@code length} slots. Each endpoint owns a run of
+     * adjacent slots, so a step of 1 would send it all its requests in a row.
+     *
+     * <p>The picks are spread most evenly if the continued fraction of {@code length / step} has only small terms. The
+     * golden ratio has the smallest terms of all, so the search starts from that ratio.
      */
     private static int step(int length) {
         int first = (int) Math.round(length * GOLDEN_SECTION);

@@ -219,7 +219,8 @@ final class SplitBalancer implements Balancer {
             return best;
         }
         if (own != null && (own.balancer().session(pick) != null || (divides && own.isOnlyFull(pick)))) {
-            // Keep the client on its version, even if the request has to wait for an endpoint.
+            // The client has a sticky session, or its version is merely busy. Keep the client on that version, even if
+            // the request has to wait for an endpoint.
             return best;
         }
         for (Group other : serving) {
@@ -275,8 +276,8 @@ final class SplitBalancer implements Balancer {
     }
 
     /**
-     * Returns the group of versions to which the client is assigned. A sticky cookie takes precedence over the
-     * percentage split. Returns null if only standby versions have endpoints.
+     * Returns the group of versions to which the client is assigned: by its sticky cookie if possible, otherwise by the
+     * percentage split. Only active (non-standby) groups with endpoints are considered. Returns null if there are none.
      */
     private @Nullable Group groupOf(Pick pick) {
         for (Group group : serving) {
@@ -316,9 +317,8 @@ final class SplitBalancer implements Balancer {
                 return group;
             }
         }
-        // All version groups seem to be down, which suggests a misconfigured health check. Fall back to the first group
-        // that still accepts connections. Try the standby groups last, so that a faulty check does not cause a
-        // failover.
+        // Every group counts as stopped, so the health check itself is probably misconfigured. Go by whether a group
+        // accepts connections instead: fail over only if a standby group does and no active group does.
         for (Group group : serving) {
             if (group.accepts()) {
                 return null;

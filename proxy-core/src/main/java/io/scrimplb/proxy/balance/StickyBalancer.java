@@ -95,8 +95,9 @@ final class StickyBalancer implements Balancer {
         if (token == null || token.equals(pick.token())) {
             return null;
         }
-        // The response came from a different endpoint than the cookie names, perhaps after a retry. Keep the cookie if
-        // the original endpoint is still usable, because the client's session lives there.
+        // The endpoint that responded is not the one in the client's cookie, perhaps because of a retry. If the
+        // cookie's endpoint is still usable, leave the cookie unchanged, so that the client returns to its session
+        // there.
         Endpoint bound = named(pick);
         boolean lasts = bound != null
                 && !pick.isSessionLost()

@@ -126,8 +126,9 @@ final class CheckedEndpoint implements EndpointHealth.Checker {
     }
 
     /**
-     * Restarts the health checks as soon as possible. A load balancer treats the endpoint as unhealthy until a new
-     * check passes. When a host checks its own endpoints, earlier results stay valid.
+     * Restarts the health checks as soon as possible. Normally this discards the earlier results, so the endpoint must
+     * pass a new check to count as healthy. The results are kept if these are local checks, which a host runs on its
+     * own applications.
      */
     private void start() {
         if (stopped) {
@@ -155,8 +156,9 @@ final class CheckedEndpoint implements EndpointHealth.Checker {
     }
 
     /**
-     * Handles a change in which load balancer checks this endpoint. If this load balancer has taken over, the next
-     * check is moved earlier. Otherwise that check could be about a minute away.
+     * Called when the endpoints have been redistributed among the load balancers. A load balancer that is not
+     * responsible for an endpoint checks it only about once a minute. If this one has just become responsible, its next
+     * check is therefore moved earlier.
      */
     void shareChanged() {
         ScheduledFuture<?> planned = next;
@@ -199,7 +201,8 @@ final class CheckedEndpoint implements EndpointHealth.Checker {
         boolean failed = health.failedCheck().isPresent();
         health.checked(null);
         if (failed) {
-            // Report the endpoint as healthy. It is no longer checked, so it would otherwise stay unhealthy forever.
+            // Checks are ending while the endpoint is marked unhealthy. No later check will clear that mark, so clear
+            // it now by reporting the endpoint as healthy.
             checks.changed(new CheckChange(key, true, "", hinted));
         }
     }
@@ -235,7 +238,8 @@ final class CheckedEndpoint implements EndpointHealth.Checker {
         try {
             begun.begin(checks.loops());
         } catch (RuntimeException e) {
-            // Treat the check as inconclusive. If the exception escaped, the next check would never be scheduled.
+            // The check could not be started, so report it as inconclusive. Some result must be reported, because that
+            // is what schedules the next check.
             log.debug("could not check {}", target.endpoint(), e);
             begun.abort();
             result(CheckResult.UNKNOWN);

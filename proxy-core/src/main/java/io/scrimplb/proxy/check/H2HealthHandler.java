@@ -144,8 +144,9 @@ final class H2HealthHandler extends ByteToMessageDecoder {
         }
 
         /**
-         * Discards data without replenishing the flow-control window. A body larger than the window stalls until the
-         * check's timeout closes the connection.
+         * Discards body data, since the status code has already decided the check. The flow-control window is not
+         * replenished, so a large body stalls until the check's timeout closes the connection. That does not affect the
+         * result.
          */
         @Override
         public int onDataRead(ChannelHandlerContext ctx, int stream, ByteBuf data, int padding, boolean endOfStream) {

@@ -19,12 +19,12 @@ import java.util.function.Predicate;
 /**
  * Runs the periodic health checks of a proxy. Thread-safe.
  *
- * <p>In a cluster, the endpoints can be divided among the load balancers. A load balancer checks its assigned endpoints
- * at the configured interval, and all others about once a minute.
+ * <p>The load balancers of a cluster can share the work. Each then checks its assigned endpoints at the configured
+ * interval, and the remaining endpoints only about once a minute.
  *
- * <p>A load balancer that finds an unhealthy endpoint notifies its peers (see {@link #doubt}). The peers run their own
- * checks, in case the fault lies in the sender's network. All load balancers then keep checking the endpoint until it
- * recovers.
+ * <p>A load balancer that finds an unhealthy endpoint notifies its peers (see {@link #doubt}). Each peer confirms the
+ * report with a check of its own, because the endpoint may be unreachable from the reporter only. Until the endpoint
+ * recovers, they all keep checking it, regardless of whom it is assigned to.
  */
 public final class HealthChecks {
     /**
@@ -107,9 +107,10 @@ public final class HealthChecks {
     }
 
     /**
-     * Sets the endpoints that this proxy is responsible for checking. The default is all endpoints.
+     * Assigns this proxy its share of the endpoints, for when several load balancers divide the health checks among
+     * themselves. Until this method is called, the proxy checks all endpoints.
      *
-     * @param endpoints called on event loops; must not block
+     * @param endpoints tests whether an endpoint belongs to the share. Called on event loops, so it must not block
      */
     public synchronized void share(Predicate<EndpointKey> endpoints) {
         share = endpoints;

@@ -43,8 +43,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A single health check of an endpoint, on a dedicated connection. Confined to one event loop.
  *
- * <p>The connection stays open until the response is complete, even though the result is reported earlier. Otherwise
- * the application would log an aborted connection for each check.
+ * <p>The result is reported as soon as it is known, which can be before the whole response has arrived. The rest is
+ * still read, because closing early would make the application log an aborted connection for each check.
  */
 public final class HealthRequest {
     private final Loop loop;
@@ -129,7 +129,10 @@ public final class HealthRequest {
         }
     }
 
-    /** Returns the request to send. If there is none, reports the result, ends the check and returns null. */
+    /**
+     * Returns the HTTP request to send, or ends the check and returns null. A check that needs no HTTP request ends as
+     * passed, and a check with an invalid path or host ends as failed.
+     */
     private byte @Nullable [] requestHeadOrEnd(InetAddress client) {
         String path = target.check().path().orElse(null);
         if (path == null || target.upstream().connection().protocol() == EndpointProtocol.RAW) {

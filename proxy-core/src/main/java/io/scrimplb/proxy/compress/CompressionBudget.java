@@ -22,7 +22,10 @@ final class CompressionBudget {
      */
     static final long BURST_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** Idle tenants are removed from the map only once it reaches this size. */
+    /**
+     * The size that the {@code tenants} map must reach before the entries of idle tenants are removed. A smaller map is
+     * not worth cleaning up.
+     */
     private static final int FEW_TENANTS = 64;
 
     private final LongSupplier memoryLimit;
@@ -54,8 +57,8 @@ final class CompressionBudget {
         }
 
         /**
-         * Returns whether another {@code bytes} of memory can be used without exceeding {@code limit}. The first
-         * compressor always fits, so that compression works even with a very small limit.
+         * Returns whether a compressor may allocate {@code bytes} of memory. It may if the total stays within {@code
+         * limit}, or if no memory is in use yet. The second rule lets one compressor run however small the limit is.
          */
         boolean fits(long bytes, long limit) {
             return heldBytes == 0 || heldBytes + bytes <= limit;
@@ -69,10 +72,11 @@ final class CompressionBudget {
     }
 
     /**
-     * Returns whether the tenant may spend more CPU time on compression. The last quarter of the event loop's budget is
-     * reserved for the operator.
+     * Returns whether CPU time is available for compressing a response. The operator's applications may use up the
+     * event loop's whole budget. A tenant's must leave a quarter of it, and must also stay within that tenant's own
+     * budget.
      *
-     * @param tenant the tenant, or an empty string for the operator
+     * @param tenant the application's tenant, or an empty string for the operator
      */
     boolean hasTime(String tenant, long nowNanos) {
         long saved = all.saved(nowNanos);

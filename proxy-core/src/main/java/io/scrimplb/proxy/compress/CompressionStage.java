@@ -25,7 +25,8 @@ public final class CompressionStage implements ResponseStage {
     private final List<ContentCoding> accepted;
 
     /**
-     * The request's original {@code If-None-Match} value. Empty unless it contains the ETag of a compressed response.
+     * The {@code If-None-Match} value as the client sent it, before suffixes such as {@code -gzip} were removed from
+     * its ETags. An empty string if nothing was removed.
      */
     private final String cachedTags;
 
@@ -44,10 +45,11 @@ public final class CompressionStage implements ResponseStage {
         boolean unchanged = !value(request, "range").isEmpty() || hasNoTransform(value(request, "cache-control"));
         accepted = unchanged ? List.of() : ContentCoding.accepted(value(request, "accept-encoding"));
         List<ContentCoding> all = List.of(ContentCoding.values());
-        // Turn ETags such as W/"a-gzip" back into "a", so that the application recognizes them.
-        // Exception: leave the tag alone if this GET or HEAD cannot get a gzip response, as with a range request.
-        // Otherwise the application would answer 304, and Chromium would read the wrong bytes from its cached gzip
-        // copy.
+        // Compression changes an ETag such as "a" to W/"a-gzip". Undo that in the request, so that the application
+        // recognizes the tag and can answer 304.
+        // For GET and HEAD, do so only if this response could use the same encoding. A range request, for example, is
+        // never compressed, and a 304 would make Chromium read the range from its cached gzip copy and get the wrong
+        // bytes.
         boolean reads = request.methodIs("GET") || request.methodIs("HEAD");
         cachedTags = restoreTags(request, "If-None-Match", reads ? accepted : all, edits);
         restoreTags(request, "If-Match", all, edits);
@@ -72,7 +74,8 @@ public final class CompressionStage implements ResponseStage {
             return "";
         }
         HeaderEdit edit = HeaderEdit.set(name, original);
-        // Do not add the header back if an earlier filter has removed it.
+        // We read the header from the original request. If an earlier filter has asked to remove it, skip this edit,
+        // which would add it back.
         if (!edits.drops(edit.line(), 0, edit.nameLength())) {
             edits.put(edit);
         }
@@ -122,10 +125,10 @@ public final class CompressionStage implements ResponseStage {
     }
 
     /**
-     * Returns whether a response is suitable for compression, regardless of what this client accepts.
+     * Returns whether the response's content is suitable for compression, regardless of what this client accepts.
      *
-     * <p>A 206 or 304 response does not carry the full content, so its length is ignored. A 304 without a content type
-     * is assumed to be compressible.
+     * <p>206 and 304 responses are never compressed, but they need the same {@code Vary} header as the full response,
+     * so they are tested too. Their length is ignored, and a 304 without a content type is assumed to be compressible.
      */
     private static boolean isCompressible(int status, List<HttpHeader> headers, long length) {
         String coding = value(headers, "Content-Encoding");

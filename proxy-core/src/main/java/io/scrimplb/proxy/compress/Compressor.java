@@ -5,8 +5,9 @@ import java.nio.ByteBuffer;
 import java.util.function.Consumer;
 
 /**
- * Compresses one response body and charges the CPU time to the {@link CompressionBudget}. If the budget runs out, the
- * rest of the body is sent as uncompressed blocks of the same format.
+ * Compresses one response body and charges the CPU time to the {@link CompressionBudget}. If the budget runs out
+ * midway, it is too late to change the {@code Content-Encoding}. The rest of the body is then sent in the blocks that
+ * the compression format provides for storing data uncompressed.
  */
 final class Compressor implements BodyTransformer {
 

@@ -34,10 +34,11 @@ enum ContentCoding {
     }
 
     /**
-     * Returns the compression formats that the client accepts, most preferred first (RFC 9110, 12.5.3). Omits formats
-     * that the client ranks below {@code identity}.
+     * Returns the compression formats that the client accepts, most preferred first (RFC 9110, 12.5.3). A format is
+     * omitted if the client would rather have no compression ({@code identity}).
      *
-     * <p>A tie goes to gzip unless the client lists zstd by name. Many clients send {@code *} but cannot decode zstd.
+     * <p>If gzip and zstd rank equally, zstd comes first only if the client lists it by name. Many clients claim to
+     * accept any format ({@code *}) but cannot decode zstd.
      */
     static List<ContentCoding> accepted(String acceptEncoding) {
         AcceptEncoding client = new AcceptEncoding(acceptEncoding);

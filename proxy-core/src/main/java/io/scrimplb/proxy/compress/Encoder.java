@@ -22,8 +22,8 @@ interface Encoder {
     void flush(Consumer<ByteBuffer> out);
 
     /**
-     * Stops compressing and frees the native memory. Later data is written as uncompressed blocks. May only be called
-     * directly after {@link #flush}.
+     * Frees the compressor's native memory without ending the stream. Later data is written in the format's
+     * uncompressed blocks, so the receiver can still decode it. May only be called directly after {@link #flush}.
      */
     void storeFromNowOn();
 

@@ -100,8 +100,8 @@ final class GzipEncoder implements Encoder {
     }
 
     /**
-     * Returns the header of an uncompressed block (RFC 1951, 3.2.4). The preceding flush has aligned the stream to a
-     * byte boundary.
+     * Returns the header of an uncompressed block (RFC 1951, 3.2.4). This header must start at a byte boundary, so the
+     * caller must flush any compressed output first.
      */
     private static ByteBuffer storedBlock(int length, boolean last) {
         return littleEndian(5)

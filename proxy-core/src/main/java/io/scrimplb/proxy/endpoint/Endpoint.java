@@ -66,14 +66,14 @@ public final class Endpoint {
     }
 
     /**
-     * Returns whether the endpoint may serve a path other than the requested one. For example, a file server may serve
-     * a fallback file, and a child load balancer may rewrite the path.
+     * Returns whether this is one of our own components that may serve a path other than the requested one, such as a
+     * file server with a fallback file or a child load balancer with rewrites.
      *
-     * <p>Access filters must check the final path. The proxy therefore asks such an endpoint for the final path in a
+     * <p>Access filters must check the path that is really served, so the proxy first asks such an endpoint for it in a
      * preflight request; see {@link LocalContent#QUESTION}.
      *
-     * <p>Never send a preflight request to an ordinary application. It would execute the request, although access has
-     * not been checked yet.
+     * <p>Never send a preflight request to an ordinary application. It would treat it as a real request, before access
+     * has been checked.
      */
     public boolean mayChangePath() {
         return content.isPresent() && content.get().mayChangePath();

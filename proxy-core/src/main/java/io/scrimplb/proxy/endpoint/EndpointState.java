@@ -65,7 +65,10 @@ public final class EndpointState {
         this.local = local;
     }
 
-    /** Returns the responder or Unix socket of an endpoint that is reached without TCP, and null otherwise. */
+    /**
+     * Returns the in-process handler or Unix socket that serves this endpoint, or null if the endpoint is reached over
+     * the network.
+     */
     public @Nullable LocalEndpoint local() {
         return local;
     }
@@ -170,8 +173,8 @@ public final class EndpointState {
     }
 
     /**
-     * Records a successful connection, including any TLS handshake. This marks the endpoint as reachable and allows a
-     * recurring fault to be logged again.
+     * Records that a connection was established and its TLS handshake, if any, succeeded. Marks the endpoint as
+     * reachable. Also forgets the last logged fault, so that a recurrence is not suppressed as a duplicate.
      *
      * @param nowNanos the current {@link System#nanoTime()}
      */
@@ -181,9 +184,9 @@ public final class EndpointState {
         }
         long slowNanos = health.ejection().slowNanos(nowNanos);
         if (health.ejection().connected(nowNanos) && slowNanos > 0 && slowNanos < LOST_PACKET_NANOS) {
-            // We marked this endpoint unreachable because it was slow to connect. It seems to be merely far away, since
-            // a lost packet would have caused a longer delay. Record its connect time here, so that we wait longer in
-            // future. (The usual code records only the fastest of several parallel attempts.)
+            // The endpoint was marked unreachable because connecting took too long, but a connection has now succeeded.
+            // The extra delay was too short for a lost packet to be resent, so the endpoint is probably just far away.
+            // Record the full connect time, so that future attempts are given longer.
             connectPatience.connected(connectPatience.nanos() + slowNanos);
         }
         if (!fault.isEmpty()) {
@@ -208,8 +211,8 @@ public final class EndpointState {
     }
 
     /**
-     * Records that the endpoint sent extra bytes after the end of a response. Call this only if the request had been
-     * sent completely.
+     * Records that the endpoint misbehaved by sending extra bytes after the end of a response. Do not call this for an
+     * early response, that is, one that ended before the proxy had sent the whole request.
      *
      * @param nowNanos the current {@link System#nanoTime()}
      */

@@ -29,8 +29,8 @@ public final class ExpectedUse {
     }
 
     /**
-     * Resets the baseline when a load report arrives. We assume that the reported load already includes the requests in
-     * flight.
+     * Remembers the total cost of the requests in flight when a load report arrives. The report is assumed to include
+     * that cost, so estimates adjust the reported load only by later changes in the total.
      */
     void reported() {
         reportedMicroCores = microCores.get();

@@ -17,9 +17,9 @@ public final class ResponseTime {
     static final long HALF_LIFE_NANOS = 5_000_000_000L;
 
     /**
-     * The weight given to a slower-than-average sample. Finagle uses 1, but then a single slow response keeps traffic
-     * away from an endpoint for seconds. In a simulation with 1% slow requests, a weight of 1 made p99 latency 20%
-     * worse.
+     * How far the average moves toward a sample that is slower than the average. With a value of 1, as in the Finagle
+     * library, one slow response would replace the average and keep traffic away from the endpoint for seconds. In a
+     * simulation with 1% slow requests, that made p99 latency 20% worse.
      */
     private static final double RISE = 0.3;
 
@@ -30,8 +30,9 @@ public final class ResponseTime {
     private static final long SAMPLE_NANOS = 1_000_000;
 
     /**
-     * The minimum weight given to a faster-than-average sample. This minimum lets the average recover quickly after one
-     * slow response, even at high request rates.
+     * The minimum weight given to a faster-than-average sample. Such a sample is weighted by the time since the
+     * previous one, which is close to zero at high request rates. The minimum lets the average still recover quickly
+     * after one slow response.
      */
     private static final double FALL = 0.2;
 

@@ -12,10 +12,11 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The view of an HTTP request for balancing policies. Values are read from the request head on demand.
+ * Gives balancing policies access to an HTTP request. Values are read from the request head on demand.
  *
- * @param peer the direct sender of the request
- * @param trusted the proxies whose {@code X-Forwarded-For} is trusted; empty if the peer is not a trusted proxy
+ * @param peer the remote address of the connection, which is either the client or a proxy
+ * @param trusted the trusted proxies, used to find the client's address in {@code X-Forwarded-For}. If {@code peer} is
+ *     not one of them, the caller passes an empty set and the header is ignored
  */
 record BalancedRequest(RequestHead head, InetAddress peer, TrustedNetworks trusted) implements RequestView {
 

@@ -39,7 +39,10 @@ public final class BoundConnections {
         idle.addLast(connection);
     }
 
-    /** Removes and returns the connection to an endpoint, or returns null if there is no usable connection. */
+    /**
+     * Takes this client's idle connection to the given endpoint, for use by the next request. Returns null if there is
+     * none, or if it is no longer usable, in which case it is closed.
+     */
     @Nullable
     Connection take(EndpointState endpoint) {
         for (Connection connection : idle) {

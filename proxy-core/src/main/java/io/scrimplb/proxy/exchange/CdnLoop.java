@@ -52,7 +52,10 @@ final class CdnLoop {
         return fromParent ? childPasses >= MAX_CHILD_PASSES : passes >= MAX_PASSES;
     }
 
-    /** Returns a header line that makes the next load balancer reject the request as a loop. */
+    /**
+     * Returns a {@code CDN-Loop} header line for a request that must not pass through any further load balancer. The
+     * line pretends that the loop limit has been reached, so any Scrimp LB rejects the request.
+     */
     static String usedUp() {
         return "CDN-Loop: " + (NAME + ", ").repeat(MAX_PASSES - 1) + NAME + "\r\n";
     }

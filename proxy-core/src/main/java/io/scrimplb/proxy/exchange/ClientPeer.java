@@ -50,8 +50,8 @@ public record ClientPeer(
     }
 
     /**
-     * Replaces a null address with a dummy. The address is null only if the connection has been reset, so the dummy is
-     * never used for a request.
+     * Returns the address, or a dummy if it is null. The dummy is harmless: only a connection that has already been
+     * reset lacks an address, and no request is served on it.
      */
     private static InetSocketAddress address(@Nullable InetSocketAddress known) {
         return known != null ? known : new InetSocketAddress(0);

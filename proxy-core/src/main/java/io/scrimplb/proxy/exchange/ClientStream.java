@@ -22,7 +22,10 @@ public interface ClientStream {
 
     ClientPeer peer();
 
-    /** Returns the object that reports this stream's memory to the budget. That is normally the stream's connection. */
+    /**
+     * Returns the object whose memory usage includes this stream, for the purposes of the proxy's memory limit. That is
+     * normally the stream's connection.
+     */
     Sweepable holder();
 
     ByteBufAllocator alloc();
@@ -48,11 +51,11 @@ public interface ClientStream {
     }
 
     /**
-     * Reserves an endpoint connection for this client. Schemes such as NTLM authenticate a whole connection, so other
-     * clients must not reuse it.
+     * Takes over an endpoint connection on which the client has logged in. Schemes such as NTLM authenticate a whole
+     * connection, so no other user may reuse it.
      *
-     * <p>An HTTP/2 client may itself be a proxy for several users. For such a client, this method closes the endpoint
-     * connection instead.
+     * <p>For an HTTP/1.1 client, the connection is reserved for that client's later requests. For other clients it is
+     * closed, because one HTTP/2 or HTTP/3 connection may carry the requests of several users.
      */
     default void bind(BoundConnections.Connection connection) {
         connection.close();
@@ -85,8 +88,8 @@ public interface ClientStream {
     }
 
     /**
-     * Tells the stream how long the client may pause the upcoming response. The stream and its connection need this for
-     * their own timeouts.
+     * Sets how long the client may stop reading the upcoming response. The stream and its connection take this into
+     * account in their timeouts.
      */
     default void allowPause(PauseAllowance allowance) {}
 
@@ -102,8 +105,9 @@ public interface ClientStream {
     void responseHead(ResponseHead head, RequestFacts facts, MessageBody body, boolean mayPersist);
 
     /**
-     * Returns whether an ordinary 2xx response must be withheld from the client. This applies to WebSockets over
-     * HTTP/2, where the client treats any 2xx as a successful upgrade. Only {@link #upgraded} may report success.
+     * Returns whether the client would take any 2xx response for a successful protocol upgrade, as a WebSocket client
+     * does over HTTP/2. If so, and the endpoint answers 2xx instead of upgrading, that response must not be forwarded.
+     * Only {@link #upgraded} may report success.
      */
     default boolean mustUpgrade() {
         return false;
@@ -163,8 +167,8 @@ public interface ClientStream {
     long bytesIn();
 
     /**
-     * Returns the value of {@link #bytesIn} at the start of the current request, or 0 if the stream carries only one
-     * request.
+     * Returns how much of {@link #bytesIn} belongs to earlier requests on the same HTTP/1.1 connection. Always 0 for
+     * HTTP/2 and HTTP/3, where each request has its own stream.
      */
     default long bytesInBeforeHead() {
         return 0;
@@ -175,7 +179,10 @@ public interface ClientStream {
     /** Returns the part of {@link #bytesOut} that has left the write buffer. */
     long bytesTaken();
 
-    /** Counts bytes received through an upgraded connection. Only HTTP/1.1 needs this, because its upgrades bypass the stream. */
+    /**
+     * Adds to the count of bytes received from the client. After an HTTP/1.1 upgrade (such as to WebSocket), data no
+     * longer passes through this object, so it must be reported here.
+     */
     default void countIn(int bytes) {}
 
     /** Counts bytes sent through an upgraded connection or written directly to the {@link #plainChannel}. */

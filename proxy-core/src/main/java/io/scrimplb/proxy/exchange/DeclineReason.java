@@ -8,15 +8,18 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The reason why a child load balancer declines a request. The child sends the reason in a header of its error
- * response, so that the parent can retry the request elsewhere. The child removes that header from application
- * responses, so an application cannot trigger a retry.
+ * response, so that the parent can retry the request elsewhere. If an application sets the same header, the child
+ * removes it, so that applications cannot trigger a retry.
  */
 enum DeclineReason {
     /** The child load balancer did not forward the request, but expects to have an endpoint available soon. */
     FOR_NOW("for-now"),
     /** No endpoint got the request. */
     UNTOUCHED("untouched"),
-    /** The child load balancer forwarded the request once, got no response, and did not retry. */
+    /**
+     * The child load balancer sent the request to one endpoint and got no response. The endpoint may therefore have
+     * processed it.
+     */
     UNANSWERED("unanswered");
 
     static final String FIELD = "scrimp-declined";
@@ -50,9 +53,10 @@ enum DeclineReason {
     }
 
     /**
-     * Returns the error to send to the client when a declined request cannot be retried elsewhere.
+     * Returns the error to send to the client when a child load balancer has declined the request and it cannot be
+     * retried elsewhere.
      *
-     * @param status the status code of the child load balancer's response
+     * @param status the status code of the child's response
      */
     LocalReply reply(int status) {
         if (this == UNANSWERED) {

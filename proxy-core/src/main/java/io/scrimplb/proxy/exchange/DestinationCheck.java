@@ -33,26 +33,29 @@ import org.jspecify.annotations.Nullable;
  * rewritten to {@code /admin}.
  *
  * <p>The <em>destination</em> is the path that is actually served. It may result from a rewrite, or it may be a
- * <em>substitute</em> (an index or fallback file). Sometimes the proxy has to ask the endpoint for the destination.
+ * <em>substitute</em> (an index or fallback file). If the proxy cannot predict the destination, it asks the endpoint.
  *
- * <p>After the route's normal filters, this check runs:
+ * <p>A request that has passed the filters for its original path must also pass the following:
  *
  * <ul>
- * <li>The route's filters for the destination.
+ * <li>The filters that its own route applies to the destination.
  * <li>The access filters of <em>siblings</em>, which are other applications that forward to the same server program. A
- * sibling's filters run if its route matches the destination or an {@linkplain RequestPath#aliases alias}, ignoring
- * case.
+ * sibling's filters run if its route matches the destination or one of the destination's {@linkplain
+ * RequestPath#aliases aliases}, ignoring case.
  * </ul>
  *
  * <p>Each instance handles one request and is confined to an event loop.
  */
 final class DestinationCheck {
-    /** The HTTP status of a successful reply to a file query. See {@link LocalContent#QUESTION}. */
+    /**
+     * The HTTP status that an endpoint returns when it answers the proxy's query about which paths it would serve for a
+     * request. See {@link LocalContent#QUESTION}.
+     */
     static final int ANSWER_STATUS = 204;
 
     /**
-     * Maximum number of paths in an endpoint's answer to a {@link FileQuestion}. This allows one rewritten path for
-     * each of 16 levels of load balancers, plus one path for the file server.
+     * Maximum number of paths in the answer to a {@link FileQuestion}. The question may pass through up to 16 nested
+     * load balancers, each of which can add a rewritten path. The file server adds one more.
      */
     private static final int MAX_ANSWERED_PATHS = 17;
 
@@ -65,15 +68,16 @@ final class DestinationCheck {
     private static final int MAX_PREFIX_SEGMENTS = 8;
 
     /**
-     * The maximum number of index and fallback files to check for access restrictions. The limit stops a tenant from
-     * slowing down requests by listing thousands of files. Above the limit, the proxy asks the endpoint which file it
-     * will serve; see {@link FileQuestion}.
+     * An endpoint may serve an index or fallback file instead of the requested path. If there are at most this many
+     * candidate files, the proxy checks each for access restrictions. If there are more, it asks the endpoint which one
+     * it will serve; see {@link FileQuestion}. A tenant therefore cannot slow down requests by listing thousands of
+     * files.
      */
     private static final int MAX_PREDICTED_SUBSTITUTES = 4;
 
     /**
-     * For short directory paths, the proxy checks access to every possible index file. Above this path length, it asks
-     * the endpoint which file will be served.
+     * Maximum length of a directory path for which the proxy checks access to every possible index file. For longer
+     * paths that is too expensive, so the proxy asks the endpoint which file it will serve.
      */
     private static final int MAX_PREDICTED_DIRECTORY_BYTES = 512;
 
@@ -96,8 +100,8 @@ final class DestinationCheck {
     private int passed;
 
     /**
-     * The current upstreams, which may have gained endpoints since the request was routed. Empty except while handling
-     * the response to a file query.
+     * The upstreams of the latest configuration. Set only while the answer to a {@code FileQuestion} is being handled,
+     * because endpoints may have appeared while the request waited for that answer.
      */
     private Map<String, Upstream> latest = Map.of();
 
@@ -128,8 +132,8 @@ final class DestinationCheck {
     }
 
     /**
-     * Returns a reply that hands the request back to the parent load balancer, which may try another child. Used when
-     * the request leads to a path that the parent's access checks did not cover.
+     * Returns the reply with which a child load balancer declines a request that would end up at a path for which the
+     * parent load balancer has not checked access. The parent may then try another child.
      */
     static LocalReply notCheckedByParent() {
         return DeclineReason.UNTOUCHED.mark(LocalReply.NO_ENDPOINT);
@@ -214,9 +218,9 @@ final class DestinationCheck {
         Set<FilterChain> protecting = new LinkedHashSet<>(siblings);
         for (RequestPath.Alias alias : destination.aliases(reach)) {
             List<FilterChain> ofAlias = siblings(head, alias.path());
-            // A path can be an alias for another path. For example, /index.php/admin must get the filters of /admin.
-            // However, it does not get the filters of "/", such as a site-wide login. That lets the operator exempt a
-            // path like /index.php/public by giving it a separate route.
+            // A server may treat /index.php/admin as /admin, so the filters of /admin must apply too. Leave out the
+            // filters that cover the script's whole directory, such as a login for "/". Otherwise the operator could
+            // not exempt /index.php/public from that login by giving it a separate route.
             if (!ofAlias.isEmpty()) {
                 ofAlias.removeAll(siblings(head, alias.directory()));
                 protecting.addAll(ofAlias);
@@ -229,8 +233,9 @@ final class DestinationCheck {
     /**
      * Returns the access filters that other applications on the same server apply to a path.
      *
-     * <p>The argument is a rewritten path, such as {@code /admin}. Routes use public paths, such as {@code
-     * /shop/admin}. So the lookup tries each prefix that a rewrite may have stripped.
+     * <p>{@code path} is the path that the server sees, such as {@code /admin}. Filters are looked up by the path that
+     * clients request, which would be {@code /shop/admin} if a rewrite strips {@code /shop}. This method therefore
+     * prepends each prefix that a rewrite may have stripped.
      */
     private List<FilterChain> siblings(RequestHead head, String path) {
         List<FilterChain> siblings = new ArrayList<>(0);
@@ -249,9 +254,9 @@ final class DestinationCheck {
     }
 
     /**
-     * Returns the prefixes that a rewrite may have stripped from the requested path. For {@code /shop/cart/item}, these
-     * are the empty string, {@code /shop} and {@code /shop/cart}. A prefix is omitted if it is too long to match any of
-     * the host's rewrites.
+     * Returns the leading parts of the requested path that a rewrite rule might strip before forwarding. For {@code
+     * /shop/cart/item}, these are the empty string, {@code /shop} and {@code /shop/cart}. The list stops at the
+     * greatest length that any rewrite rule for this host can match.
      */
     private List<String> sitePrefixes(RequestHead head) {
         int longest = routes.rewriteReach(head);
@@ -266,13 +271,14 @@ final class DestinationCheck {
     }
 
     /**
-     * Returns whether a route leads to a different application on the same server as the request's application.
+     * Returns whether {@code other} belongs to a different application than the current request, but is served by the
+     * same server.
      *
-     * <p>Normally this is decided by comparing endpoints. If either application has no endpoints, we guess from the
-     * paths. For example, {@code /shop/admin} is assumed to be on the same server as {@code /shop/}.
+     * <p>Normally this is decided by comparing the two applications' endpoints. If either has none, the server is
+     * assumed to be shared if {@code ofSite} belongs to the request's application.
      *
      * @param other the route to test, such as {@code /shop/admin}
-     * @param ofSite the route of the enclosing site, such as {@code /shop/}
+     * @param ofSite the route of the site that contains {@code other}, such as {@code /shop/}
      */
     private boolean isSibling(Route other, @Nullable Route ofSite) {
         if (isOwn(other)) {
@@ -299,7 +305,8 @@ final class DestinationCheck {
     }
 
     /**
-     * Returns whether serving an index or fallback file might require additional access checks.
+     * Returns whether an index or fallback file, which the endpoint may serve in place of the requested path, might be
+     * protected by access filters that this check does not include yet.
      *
      * @param name the file name; see {@link LocalContent#substitutes}
      * @param path the request path
@@ -313,8 +320,9 @@ final class DestinationCheck {
             }
             if (path.text().length() > MAX_PREDICTED_DIRECTORY_BYTES
                     || path.anyReading(directory.length(), reading -> !reading.equals(directory))) {
-                // A long or ambiguous path is expensive to check, which an attacker could exploit. Play safe and return
-                // true. The proxy will then ask the endpoint which file it would serve.
+                // Checking a long or ambiguous path is so expensive that an attacker could use it to overload the
+                // proxy. Assume that the file may be protected. The proxy will then ask the endpoint which file it
+                // would serve.
                 return true;
             }
             file = directory + file;
@@ -323,11 +331,12 @@ final class DestinationCheck {
     }
 
     /**
-     * Asks the endpoint which paths it would actually serve, and checks access to those paths. Only the endpoint knows
-     * its own files and rewrites. If there is no endpoint yet, the query waits.
+     * An endpoint may serve a path other than the requested one, depending on files and rewrite rules that only it
+     * knows. This filter sends the endpoint a preliminary query to learn those paths, and checks access to them. If the
+     * application has no endpoint yet, the query waits for one.
      *
-     * <p>When the real request is forwarded, a header restricts the endpoint to the checked paths. This keeps the check
-     * valid even if the files change or a different endpoint gets the request.
+     * <p>The client's request is then forwarded with a header that restricts the endpoint to the checked paths. This
+     * keeps the check valid even if the files change or a different endpoint gets the request.
      */
     private final class FileQuestion implements RequestFilter {
         @Override
@@ -340,8 +349,8 @@ final class DestinationCheck {
             ParsedRequest request = ParsedRequest.of(filtered);
             RequestHead head = request.head();
             Upstream upstream = route.upstream();
-            // If the application has no endpoint yet, wait for one. The exception is a request that a parent load
-            // balancer can retry elsewhere, which is possible if the request has no body.
+            // If the application has no endpoint yet, wait for one. Do not wait if the request comes from a parent load
+            // balancer and has no body, because the parent can then retry it elsewhere.
             boolean waits = upstream.endpoints().isEmpty() && (!request.fromParent() || head.hasBody());
             if (request.hasResponder() || (!upstream.mayChangePath() && !waits)) {
                 request.editRequest(NO_SUBSTITUTE);
@@ -382,8 +391,8 @@ final class DestinationCheck {
 
         private @Nullable LocalReply allow(LocalReply answer, ParsedRequest request) {
             if (answer.cause() == ErrorCause.NO_ENDPOINT) {
-                // Our file query timed out waiting for an endpoint. Fail now, so that the client does not wait a second
-                // time.
+                // The file query found no endpoint in time. Fail the client's request now, or it would go through the
+                // same wait again.
                 return request.fromParent() ? DeclineReason.UNTOUCHED.mark(answer) : answer;
             }
             List<String> paths = answer.headers().stream()
@@ -401,8 +410,9 @@ final class DestinationCheck {
                             : HeaderEdit.set(LocalContent.FILE_HEADER, String.join(" ", paths)));
             latest = latestSnapshot.get().upstreams();
             if (route.upstream().endpoints().isEmpty()) {
-                // The application had no endpoints when the request arrived, so we could not tell which other
-                // applications share its server. Now we can, so add the access filters of those applications.
+                // The access filters of other applications on the same server also apply to this path. Those
+                // applications are found by comparing endpoints, and this one had none when the request arrived. Now
+                // that it has one, look for the filters again.
                 add(protectionOf(RequestPath.of(forwarded), request));
             }
             paths.forEach(path -> add(protectionOf(RequestPath.of(path), request)));

@@ -119,8 +119,8 @@ public final class EndpointSearch {
      * Decides whether to ask the endpoint to close the connection after this request. The possible reasons are:
      *
      * <ul>
-     * <li>The connection starts with a PROXY header.
-     * <li>The endpoint might mistake the body for another request.
+     * <li>The connection starts with a PROXY header that names this client, so other clients cannot reuse it.
+     * <li>The request has a body that the endpoint may not expect, and could parse as the next request.
      * <li>The application's settings forbid reuse.
      * </ul>
      *
@@ -159,8 +159,8 @@ public final class EndpointSearch {
      * trusted proxy carries many clients on one connection, so its clients are identified by their forwarded addresses.
      */
     public Object sender() {
-        // client().address() works as a key for the connection. Each connection has its own byte array, and arrays are
-        // compared by identity.
+        // client().address() is a byte array, so equals() compares it by identity. Each connection has its own array,
+        // so two connections get different keys even if they come from the same IP address.
         return Objects.requireNonNullElse(accounting.forwardedClient(), client().address());
     }
 
@@ -323,8 +323,9 @@ public final class EndpointSearch {
     }
 
     /**
-     * Stops waiting for this request's other connection attempts. They normally finish in the background. With the
-     * PROXY protocol they are cancelled, because no other client could use the connections.
+     * Stops waiting for this request's remaining connection attempts. If the endpoints use the PROXY protocol, the
+     * attempts are cancelled, because each connection is tied to this client. Otherwise they continue in the
+     * background, so that other requests can use the connections.
      */
     private void stopOthers() {
         if (!race.isEmpty()) {

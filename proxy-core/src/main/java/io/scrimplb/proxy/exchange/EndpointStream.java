@@ -44,7 +44,8 @@ public interface EndpointStream {
     void body(ByteBuf part, boolean last);
 
     /**
-     * Ends the request body. This call is skipped if {@code body} was called with {@code last} set to true.
+     * Ends the request body. Do not call this if the body was already ended by passing {@code last = true} to {@code
+     * body}.
      *
      * @param trailers the trailer lines still to be sent, each ending in CRLF; may be empty
      */
@@ -98,10 +99,10 @@ public interface EndpointStream {
     void release(boolean reusable);
 
     /**
-     * Reserves the endpoint connection for the current client's later requests. Call this after a complete response.
+     * Keeps the endpoint connection for the exclusive use of the current client's later requests, instead of returning
+     * it to the pool. Call this after a complete response, in place of {@code release}.
      *
-     * @return the reserved connection. If the protocol does not support reserving, the connection is released and the
-     *     result is null
+     * @return the connection, or null if this kind of stream cannot be kept and has been released instead
      */
     default BoundConnections.@Nullable Connection bind() {
         release(false);

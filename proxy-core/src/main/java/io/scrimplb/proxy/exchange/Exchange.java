@@ -58,8 +58,8 @@ import org.jspecify.annotations.Nullable;
 public final class Exchange {
     /**
      * How long to wait for the {@linkplain BodyStart first bytes of the request body} before forwarding the head
-     * without them. Those bytes show whether the endpoint connection can safely be reused. Most clients send them
-     * immediately.
+     * without them. The bytes are inspected to prevent request smuggling: if the endpoint could mistake the body for
+     * another request, its connection must not be reused.
      */
     private static final long BODY_START_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
@@ -92,8 +92,8 @@ public final class Exchange {
     private @Nullable Exchange subrequest;
 
     /**
-     * Whether the exchange is waiting for the start of the request body before it selects an endpoint. The first bytes
-     * show whether the endpoint connection will be safe to reuse.
+     * Whether endpoint selection is postponed until the first bytes of the request body arrive. If those bytes resemble
+     * another request, the endpoint connection must not be reused, to prevent request smuggling.
      */
     private boolean awaitsBody;
 
@@ -149,7 +149,10 @@ public final class Exchange {
         }
     }
 
-    /** Returns whether a load balancer has already routed and filtered this request, and enforces its timeouts. */
+    /**
+     * Returns whether this request was forwarded to us by a load balancer. If so, the sender has already routed and
+     * filtered it, and is responsible for its timeouts.
+     */
     private boolean isFromLoadBalancer() {
         return client().listener().responder() != null;
     }
@@ -259,7 +262,10 @@ public final class Exchange {
         }
     }
 
-    /** Starts a filter's subrequest, which has no body and bypasses routing. Its forwarding headers are trusted. */
+    /**
+     * Starts a request that a filter makes, for example to an authentication server. The request has no body and goes
+     * straight to {@code upstream} without being routed. The proxy built it, so its forwarding headers are trusted.
+     */
     private void beginSubrequest(Upstream upstream, SubrequestStream from, RequestHead head) {
         client = from;
         snapshot = resources.context().snapshot();
@@ -286,12 +292,12 @@ public final class Exchange {
     private void forward(Upstream upstream, RequestHead head, ByteBuf in) {
         ClientStream from = client();
         Responder responder = facts.responder;
-        // Use HTTP/1.1 body framing if the endpoint is known to speak HTTP/1.1. If not, the framing is chosen later,
-        // when the body is sent.
+        // If the upstream is configured for HTTP/1.1, frame the body for that protocol right away. In all other cases,
+        // leave the choice of framing until the body is sent.
         request.begin(head, responder == null && upstream.connection().protocol() == EndpointProtocol.HTTP);
         request.limit(facts);
-        // Internal path queries (isQuestion) use a copy of the balancer, so that they do not disturb the round-robin
-        // order.
+        // If isQuestion is set, this is not a client's request: the proxy is only asking an endpoint which path it
+        // would serve. Use a copy of the balancer, so that the query does not disturb the round-robin order.
         Upstream among = facts.isQuestion ? upstream.copy() : upstream;
         search.begin(among, snapshot().connectTimeout(upstream), from.peer(), from.listener(), head.hasBody());
         search.describe(head, proxies());
@@ -348,9 +354,10 @@ public final class Exchange {
     }
 
     /**
-     * Ends the request body because the client's stream has ended. Does nothing if the request has no endpoint yet.
+     * Tells the endpoint that the request body is complete, after the client has ended its stream. Has no effect before
+     * the request has been sent to an endpoint.
      *
-     * @param trailers the permitted trailer lines, each ending in CRLF; may be empty
+     * @param trailers the trailer lines to forward, each ending in CRLF; may be empty
      */
     public void endBody(byte[] trailers) {
         EndpointStream to = endpoint;
@@ -517,8 +524,8 @@ public final class Exchange {
         request.markSent(now());
         to.send(request);
         to.flush();
-        // Start forwarding the request body. Skip this when awaitsBody is set, because forwardBody() is then already
-        // running.
+        // Start forwarding the request body. If awaitsBody is set, we were called from forwardBody(), which will
+        // forward the body itself.
         if (!request.done() && !awaitsBody) {
             client().advance();
             to.flush();
@@ -673,8 +680,8 @@ public final class Exchange {
             transform(stages, Unpooled.EMPTY_BUFFER, Step.FLUSH);
         }
         to.flush();
-        // Small writes are buffered and reach the socket only on a flush, so check again whether the client is still
-        // writable.
+        // Small writes reach the client's socket only when flushed, so the flush may have filled it. If so, pause
+        // reading from the endpoint.
         followClient();
     }
 
@@ -773,8 +780,8 @@ public final class Exchange {
         }
         forgetEndpoint();
         if (code == Http2Error.CANCEL) {
-            // Do not count a cancellation as an endpoint failure. A gRPC server cancels the stream when the client's
-            // deadline expires.
+            // A CANCEL from the endpoint need not mean that it is faulty: a gRPC server sends one when the deadline
+            // chosen by the client expires. Do not count it as a failure.
             search.attempt().end(Outcome.ABANDONED);
         } else if (!progress.responseStarted()) {
             accounting.failed(ErrorCause.UPSTREAM_RESET);
@@ -852,10 +859,11 @@ public final class Exchange {
     }
 
     /**
-     * Decides whether to give up on an endpoint that has not responded yet. The reasons are an unreachable host or an
-     * expired retry timeout. The request then moves to another endpoint if possible.
+     * Checks on an endpoint that has not begun to respond. If its host is unreachable or the retry timeout has expired,
+     * moves the request to another endpoint, provided that one is available and resending is safe. If the request
+     * cannot be moved, it fails only if the endpoint is both unreachable and no longer configured.
      *
-     * @return true if the request was retried or has failed, false if it keeps waiting
+     * @return true if the request was moved or has failed, false if it keeps waiting
      */
     private boolean leftEndpoint(EndpointStream from) {
         if (progress.responseStarted() || progress.hasInterims() || from.answering()) {
@@ -870,8 +878,8 @@ public final class Exchange {
             tryNextEndpoint();
             return true;
         }
-        // An unreachable host may still recover and respond. Give up only if its endpoint has also been removed from
-        // the configuration.
+        // The request could not be moved to another endpoint. Keep waiting even if the host is unreachable, since it
+        // may recover, unless the endpoint has also been removed from the configuration.
         if (gone && from.endpoint().retired()) {
             fail(LocalReply.UPSTREAM_TIMEOUT);
             return true;
@@ -1092,7 +1100,10 @@ public final class Exchange {
         @Nullable
         EndpointStream reuse(Endpoint endpoint, Exchange exchange, long maxIdleNanos);
 
-        /** Takes a connection that {@link EndpointStream#bind} has reserved. Only HTTP/1.1 supports this. */
+        /**
+         * Returns a stream on an endpoint connection that {@link EndpointStream#bind} reserved for this client, as NTLM
+         * authentication requires. Only HTTP/1.1 connections can be reserved, so the default implementation throws.
+         */
         default EndpointStream reuse(BoundConnections.Connection bound, Exchange exchange) {
             throw new UnsupportedOperationException();
         }

@@ -89,9 +89,9 @@ final class ExchangeProgress {
         if (!responseStarted && interims > MAX_INTERIMS) {
             return LocalReply.BAD_RESPONSE;
         }
-        // Measure how long the exchange has been stalled. Data delivered to the client normally counts as progress.
-        // Ignore it while the client is uploading and our response has not begun, because that data belongs to other
-        // requests.
+        // Measure how long the exchange has been stalled. Output delivered on the client's connection normally counts
+        // as progress. However, if this request is still being uploaded and has no response yet, any such output
+        // belongs to other requests on the connection, so ignore it.
         long still = watch.still(responseStarted || request.done() ? client.pendingMark() : 0, nowNanos);
         boolean clientReads = responseStarted && !client.isWritable();
         if (!clientReads) {
@@ -115,8 +115,8 @@ final class ExchangeProgress {
         }
         boolean awaitsContinue = expectsContinue && !hasInterims() && !request.moreSent();
         boolean clientSends = !awaitsContinue && endpoint.isWritable();
-        // Do not enforce the minimum transfer rate on what may be a gRPC stream, since those can pause for a long time.
-        // The exemption covers any body of unknown length sent to an HTTP/2 application.
+        // Enforce the minimum transfer rate, except for a body of unknown length sent to an HTTP/2 application. Such a
+        // body may be a gRPC stream, in which long pauses are normal.
         if (isTooSlow(clientSends && !request.unframed(), request.dataBytes(), deadlines, nowNanos)) {
             return LocalReply.CLIENT_TIMEOUT;
         }

@@ -154,8 +154,8 @@ public final class ExchangeRecord {
     }
 
     /**
-     * Records an endpoint failure that the status code does not reflect. The request is counted as 5xx, but the log
-     * shows the status that the client received.
+     * Records that the endpoint failed, even though the client may have received a success status. The metrics count
+     * the request as a 5xx. The access log still shows the status that was actually sent.
      */
     void failed(ErrorCause cause) {
         failure = cause;

@@ -102,9 +102,10 @@ final class FilterRunner extends ParsedRequest {
     }
 
     /**
-     * Filters and routes a new request, and returns whether it may be forwarded.
+     * Runs a new request through the filters and finds its route.
      *
-     * @param mayStart false to suspend the request before its first filter
+     * @param mayStart false to suspend the request instead, without running any filter yet
+     * @return true if the request may be forwarded; false if it has been suspended or a reply has been generated for it
      */
     boolean begin(boolean mayStart) {
         if (!mayStart || resources.context().routesExpired(loop.now())) {
@@ -195,8 +196,9 @@ final class FilterRunner extends ParsedRequest {
     }
 
     /**
-     * Returns the counters for this request. Returns null for an internal path query, or if the request has no route
-     * and its listener has been removed.
+     * Returns the counters in which to record this request: its route's, or its listener's if no route matched. Returns
+     * null if the listener's are needed but it has been removed. Also returns null for an internal query about how a
+     * path would be rewritten, which is not client traffic.
      */
     @Nullable
     RequestCounters counters() {
@@ -240,8 +242,9 @@ final class FilterRunner extends ParsedRequest {
         }
         Upstream upstream = found.upstream();
         if (reply == null && !upstream.endpoints().isEmpty() && !upstream.mayChangePath()) {
-            // The parent load balancer is asking which path would be served. No endpoint can change the path further,
-            // so answer here. Forwarding the query could mean waiting for a busy endpoint or waking a sleeping one.
+            // This request is only a query from the parent load balancer, asking what the path will be after rewriting.
+            // These endpoints do not rewrite paths, so the answer is already known. Reply now, to avoid waiting for a
+            // busy endpoint or waking a sleeping one.
             reply = LocalReply.of(DestinationCheck.ANSWER_STATUS);
         }
         return reply == null;
@@ -279,8 +282,8 @@ final class FilterRunner extends ParsedRequest {
         for (RequestFilter filter = check.next(); filter != null; filter = check.next()) {
             if (!passes(filter, FilterChain.EMPTY, 0)) {
                 if (held == null && reply != null && reply.cause() == null && reply.status() >= 500) {
-                    // This 5xx reply is deliberate: a filter has blocked the request's final path. Clear the route, so
-                    // that the reply does not count as an application error.
+                    // A filter has deliberately blocked the path that would be served, using a 5xx status. Detach the
+                    // request from its route, or the reply would be counted as an error of that route's application.
                     route = null;
                 }
                 return false;

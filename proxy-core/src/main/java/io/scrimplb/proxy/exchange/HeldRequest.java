@@ -71,8 +71,8 @@ final class HeldRequest implements SuspendedRequest {
     }
 
     /**
-     * Returns whether the request was suspended before any filter ran. This happens if the routes have expired or the
-     * {@link RequestPacer} delays the request.
+     * Returns true if the request was suspended before any filter ran, and false if a filter suspended it. In the first
+     * case, it is waiting either for outdated routes to be refreshed or for the {@link RequestPacer} to let it start.
      */
     boolean awaitsRoutes() {
         return chain == null;

@@ -17,7 +17,10 @@ final class LoggedRequest {
     /** Initial buffer size, which is enough for most requests. */
     private static final int USUAL_BYTES = 512;
 
-    /** Maximum number of path bytes kept when the access log is disabled. */
+    /**
+     * Maximum number of path bytes in an abbreviated record. Such records are used to sample requests even when the
+     * full access log is disabled.
+     */
     private static final int MAX_PATH = 256;
 
     /** The OAuth 2 and OpenID Connect query parameters whose values are masked. */

@@ -10,16 +10,17 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * Gives a responder access to Netty's buffers and to the request's event loop. Every call that the proxy creates
- * implements this interface. It is not part of the embedding API, which exposes no Netty types.
+ * Gives a responder access to Netty's buffers and to the request's event loop. Every {@code Responder.Call} that the
+ * proxy creates can be cast to this interface. The two are separate to keep Netty types out of the API for programs
+ * that embed the proxy.
  *
  * <p>{@link #eventLoop} and {@link #socketApi} may be called from any thread. The other methods follow the threading
  * rules of {@link Responder.Call}.
  */
 public interface LoopCall extends Responder.Call {
     /**
-     * Returns the request's event loop, on which the responder may set timers and open channels. Timer tasks and
-     * channel handlers must use {@link #execute} to access this call.
+     * Returns the request's event loop, on which the responder may set timers and open channels. Although their
+     * callbacks already run on this loop, they must still wrap any use of this {@code LoopCall} in {@link #execute}.
      */
     EventLoop eventLoop();
 
@@ -39,8 +40,8 @@ public interface LoopCall extends Responder.Call {
     void write(ByteBuf data);
 
     /**
-     * Reports how many bytes of direct buffers the responder holds. Direct buffers have a smaller budget than the heap,
-     * whose usage is reported with {@link #holdMemory}.
+     * Reports how many bytes the responder holds in direct buffers. Heap memory has a separate, larger budget, so
+     * report it with {@link #holdMemory} instead.
      */
     void holdBuffers(long bytes);
 

@@ -55,20 +55,21 @@ public final class OutgoingRequest {
         maxBytes = Long.MAX_VALUE;
         kept = true;
         idempotent = head.idempotent();
-        // Buffer the body only if a retry is possible. An idempotent request is safe to retry. Other requests can be
-        // retried only if the endpoint confirms that it did not process them, which requires HTTP/2.
+        // Buffer the body only if the request could be retried. An idempotent request is always safe to retry. Any
+        // other request is safe only if the endpoint reports that it did not process it. An HTTP/2 endpoint can report
+        // this, but an HTTP/1.1 endpoint cannot.
         worthKeeping = !framed || idempotent;
         unframed = !framed && head.unknownLength();
         contentLength = head.lines.contentLength;
         bodyStart = contentLength > 0 && !head.unknownLength() ? BodyStart.UNKNOWN : BodyStart.HARMLESS;
         if (head.upgrade && head.hasBody()) {
-            // Force "Connection: close" for an upgrade request with a body. Otherwise an endpoint that refuses the
-            // upgrade might read the body as another HTTP/1.1 request.
+            // An endpoint that refuses the upgrade might parse the body as another HTTP/1.1 request. Mark the body as
+            // dangerous regardless of its content, which forces "Connection: close".
             bodyStart = BodyStart.LIKE_A_REQUEST;
         }
         boolean unknownLength = head.lines.contentLength == HeaderLines.NO_LENGTH;
-        // For an HTTP/1.1 endpoint, a body with a Content-Length is complete after that many bytes. For an HTTP/2
-        // endpoint, the body is complete only when the client ends its stream.
+        // An HTTP/2 client marks the end of the body by ending its stream, so read until then. The exception is a body
+        // that has a Content-Length and goes to an HTTP/1.1 endpoint: it is complete after that many bytes.
         if (head.http2 && !head.endsStream && (unknownLength || !framed)) {
             body.untilEnd(framed, true);
         } else if (head.lines.chunked) {
@@ -94,9 +95,9 @@ public final class OutgoingRequest {
     }
 
     /**
-     * Classifies the first bytes of the body, to guard against request smuggling. An endpoint could mistake some bodies
-     * for a second request. An HTTP/1.1 connection may be reused only if this method returned {@link
-     * BodyStart#HARMLESS} when the head was sent.
+     * Returns whether the start of the body could pass for an HTTP request. An endpoint that leaves such a body unread
+     * would treat it as the next request on the connection, which allows request smuggling. An HTTP/1.1 connection may
+     * therefore be reused only if this method returned {@link BodyStart#HARMLESS} when the head was sent.
      */
     public BodyStart bodyStart() {
         return bodyStart;

@@ -9,19 +9,23 @@ import io.scrimplb.proxy.transport.Loop;
 import java.net.InetAddress;
 
 /**
- * Lets a client pause one download for longer than the idle timeout, as video players do. Every timer that detects an
- * unread response consults the allowance before it aborts the response. The allowance outlives the exchange, because
- * the client may pause when only the buffered end of the response is left. Confined to the connection's event loop.
+ * Lets a client pause one download for longer than the idle timeout, as video players do. Before a timer aborts a
+ * response that the client has stopped reading, it asks this object whether the pause is allowed. Confined to the
+ * connection's event loop.
+ *
+ * <p>The object stays in use after the whole response has been received from the endpoint, because the client may pause
+ * while the last bytes are still in the proxy's buffers.
  */
 public final class PauseAllowance {
     /**
-     * The minimum response size for pausing beyond the idle timeout. A smaller response fits into any client's buffers.
+     * A client may pause a download for longer than the idle timeout only if the response is at least this large. Any
+     * client can buffer a smaller response whole, and so has no legitimate reason to pause it.
      */
     static final int MIN_RESPONSE_BYTES = 16 * 1024;
 
     /**
-     * How much of a response a client must accept before it may pause. A client that accepts less has never really
-     * opened its flow-control window.
+     * How many bytes of a response a client must have read before it may pause for longer than the idle timeout. A
+     * client that stops sooner is not pausing a download, but has refused the data from the start.
      */
     private static final int MIN_TAKEN_BYTES = 1024;
 
@@ -32,8 +36,9 @@ public final class PauseAllowance {
     private final long limitNanos;
 
     /**
-     * The number of the sweep (periodic timeout check) that last updated {@link #admitted}. It keeps a download from
-     * being counted twice in one sweep.
+     * The number of the sweep (periodic timeout check) that last updated {@link #admitted}. Each sweep counts the
+     * paused downloads in order to limit them. If several timers ask about this download during one sweep, the first
+     * answer is reused, so that it counts only once.
      */
     private long decidedSweep = -1;
 
@@ -54,16 +59,16 @@ public final class PauseAllowance {
     }
 
     /**
-     * Returns whether the client may keep the download paused. Always false if the client has not accepted the start of
-     * the response.
+     * Returns whether a client that has stopped reading a response may continue to pause. To qualify at all, it must
+     * have read at least {@code MIN_TAKEN_BYTES} before it stopped.
      */
     public boolean permits(long pausedNanos, long takenBytes) {
         return takenBytes >= MIN_TAKEN_BYTES && permits(pausedNanos);
     }
 
     /**
-     * Returns whether the client may keep the download paused. Once the idle timeout has expired, call this at every
-     * periodic timeout check.
+     * Returns whether a download that has been paused for longer than the idle timeout may stay paused. Permission
+     * lasts only until the next periodic timeout check, so call this again at every check.
      */
     public boolean permits(long pausedNanos) {
         if (pausedNanos > limitNanos || resources.context().drains(listener)) {

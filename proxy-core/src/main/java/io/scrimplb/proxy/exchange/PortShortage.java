@@ -17,7 +17,7 @@ final class PortShortage {
 
     private final Loop loop;
 
-    /** The endpoint that we were connecting to when local ports ran out. {@code sinceNanos} records when. */
+    /** The endpoint that could not be reached for lack of a local port, or null if there is no shortage. */
     private @Nullable Endpoint endpoint;
 
     private long sinceNanos;

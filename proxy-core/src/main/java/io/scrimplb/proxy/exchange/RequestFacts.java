@@ -26,7 +26,10 @@ public final class RequestFacts {
     private final byte[] requestId = new byte[RequestIds.MAX_FOREIGN_LENGTH];
     private int requestIdLength;
 
-    /** Whether the client speaks HTTP/1.1 or HTTP/2, and so understands chunks, interim responses and trailers. */
+    /**
+     * Whether the client speaks HTTP/1.1 or later. An HTTP/1.0 client does not understand chunked bodies, interim
+     * responses or trailers.
+     */
     public boolean modern;
 
     public boolean keepAlive;
@@ -38,7 +41,7 @@ public final class RequestFacts {
 
     public boolean prefersJson;
 
-    /** Changes to the headers of the request and of the application's final response. */
+    /** The changes to make to the request's headers before it is forwarded. */
     final HeaderEdits requestEdits = HeaderEdits.ofRequest();
 
     final HeaderEdits responseEdits = HeaderEdits.ofResponse();
@@ -67,8 +70,9 @@ public final class RequestFacts {
     DestinationCheck destination;
 
     /**
-     * Whether this is an internal path query. A path query asks a file server or child load balancer: "which path would
-     * you serve?" It skips the access filters, so it must never reach an application.
+     * Whether this request only asks a file server or child load balancer which path it would serve, such as {@code
+     * /docs/index.html} for {@code /docs/}. The proxy needs the answer to check access to that path. The query itself
+     * bypasses the access filters, so it must never be forwarded to an application.
      */
     boolean isQuestion;
 
@@ -93,18 +97,22 @@ public final class RequestFacts {
     /** Whether a parent in a tree of load balancers sent the request. */
     boolean fromParent;
 
-    /** The client address reported by a trusted peer, as text, or null if the peer is not trusted. */
+    /**
+     * If the request came through a trusted proxy, the client address that the proxy reported, as text. Otherwise null.
+     */
     byte @Nullable [] forwardedClient;
 
     /**
-     * The client address to send as the entire {@code X-Forwarded-For} value. Used within a tree of load balancers. If
-     * null, the header is built as usual.
+     * The client address that replaces the whole {@code X-Forwarded-For} header, or null to build the header as usual.
+     * It is set for a request from a trusted sender that comes from a parent load balancer or goes to a child load
+     * balancer.
      */
     byte @Nullable [] treeClient;
 
     /**
-     * Records whether a parent load balancer sent the request, and which client address to forward. In a tree of load
-     * balancers, the root determines the client address, because only the root knows which external proxies to trust.
+     * Records whether a parent load balancer sent the request, and which client address to forward. When load balancers
+     * are chained, the first one determines the client address and the others pass it on unchanged. Only the first one
+     * knows which proxies in front of it can be trusted.
      */
     void inTree(boolean sentByParent, Upstream to, InetAddress client, boolean trusted) {
         fromParent = sentByParent;
@@ -179,7 +187,7 @@ public final class RequestFacts {
         modern = head.minorVersion == 1;
         keepAlive = head.keepAlive();
         isHead = head.methodIs("HEAD");
-        // HTTP/2 clients can always read trailers, so they need not ask for them.
+        // An HTTP/1.1 client gets response trailers only if it asks for them. In HTTP/2, every client supports them.
         wantsTrailers = head.wantsTrailers || head.http2;
         expectsContinue = head.expectsContinue && head.hasBody();
         prefersJson = head.prefersJson();

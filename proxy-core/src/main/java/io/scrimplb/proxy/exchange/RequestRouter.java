@@ -90,7 +90,7 @@ final class RequestRouter {
         return found != null && found.upstream() == Upstream.NOBODY ? null : found;
     }
 
-    /** Returns the error reply for the last request that had no route. */
+    /** Returns the error response to send to the client. Call this right after routing a request has failed. */
     LocalReply reply() {
         return reply;
     }

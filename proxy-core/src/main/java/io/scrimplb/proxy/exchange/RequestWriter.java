@@ -124,7 +124,8 @@ public final class RequestWriter {
             return;
         }
         if (head.targetEnd == head.pathStart && head.methodIs("OPTIONS")) {
-            // An absolute target without path and query becomes "*" (RFC 9112, 3.2.4).
+            // An OPTIONS request for a URL with no path or query refers to the server as a whole. Forward it as
+            // "OPTIONS *" (RFC 9112, 3.2.4).
             out.put(ASTERISK);
             return;
         }
@@ -256,9 +257,10 @@ public final class RequestWriter {
      * Builds the head of a health check: a GET with {@code Connection: close} and the same headers as a forwarded
      * request. May be called from any thread.
      *
-     * @param from the proxy's address, which is used as the client address
-     * @param filters the application's filters, of which only the header edits apply
-     * @param keepsHost whether to use {@code host} even if a filter rewrites it
+     * @param from the proxy's own address. A health check has no client, so headers such as {@code X-Forwarded-For}
+     *     carry this address
+     * @param filters the application's filters. They are not run, but the header changes that they specify are applied
+     * @param keepsHost true to ignore any change that the filters specify for the host
      * @return the head, or null if the path or host is invalid
      */
     public static byte @Nullable [] healthCheck(

@@ -52,10 +52,16 @@ public final class ResponderStream implements EndpointStream {
     private final SocketApi socketApi;
     private final Responder responder;
 
-    /** The endpoint that the responder implements, or null if the responder belongs to a filter or listener. */
+    /**
+     * The endpoint that was selected for the request, if the responder serves as an application's endpoint. Null if a
+     * filter or listener supplied the responder, in which case no endpoint was selected.
+     */
     private final @Nullable Endpoint endpoint;
 
-    /** Decodes a request body that was chunked for an HTTP/1.1 endpoint. Null if the body needs no decoding. */
+    /**
+     * Removes the chunked encoding from the request body. The exchange may have prepared the body for an HTTP/1.1
+     * connection, but a responder needs the plain data. Null if the body is not chunked.
+     */
     private @Nullable MessageBody chunks;
 
     private final RequestInfo info;
@@ -87,7 +93,8 @@ public final class ResponderStream implements EndpointStream {
         this.resources = resources;
         this.exchange = exchange;
         this.responder = Objects.requireNonNull(exchange.facts().responder);
-        // The outgoing head is parsed again, so that the responder sees the same headers as an endpoint would.
+        // The responder must see the headers that an endpoint would receive, including the proxy's changes. So parse
+        // the head that was written for the endpoint, instead of using the client's original.
         OutgoingRequest request = exchange.request();
         RequestHead head = resources.outgoingHead();
         int length = request.headLength();
@@ -280,15 +287,19 @@ public final class ResponderStream implements EndpointStream {
     }
 
     /**
-     * For an endpoint, returns whether the response head has been sent. For any other responder, returns true, because
-     * the request cannot be retried elsewhere.
+     * Returns whether the response has begun, which rules out a retry on another endpoint. If the responder belongs to
+     * a filter or listener, there is no other endpoint to try, so the result is always true.
      */
     @Override
     public boolean answering() {
         return endpoint == null || headSent;
     }
 
-    /** Returns true, because a responder never waits for a new connection to be accepted. */
+    /**
+     * Always returns true. On a connection that is not reused, a long wait suggests that the endpoint has no worker
+     * free to accept it. That diagnosis must not apply to a responder, which runs inside the proxy and has no
+     * connection.
+     */
     @Override
     public boolean reused() {
         return true;

@@ -8,8 +8,8 @@ import io.scrimplb.proxy.upstream.Attempt;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which load balancer in a tree retries a failed request. A child retries if it can, and otherwise hands the
- * request back to its parent. This class handles both the child role and the parent role.
+ * Decides who retries a failed request when load balancers form a tree, with parents forwarding requests to children. A
+ * child retries if it can, and otherwise hands the request back to its parent. This class implements both sides.
  *
  * <p>Instances are reused and are confined to one event loop.
  */
@@ -37,11 +37,11 @@ final class TreeRetryPolicy {
     }
 
     /**
-     * Decides what to do when no endpoint is available. Returns true to hand the request back to the parent load
-     * balancer, which can try another child.
+     * Returns whether a request that has found no working endpoint should go back to the parent load balancer, which
+     * can try another child.
      *
-     * <p>The request is not handed back if the endpoints are merely full, paused or asleep. Nor is it handed back if an
-     * endpoint may already have processed it.
+     * <p>Returns false if the endpoints are only full, paused or asleep, since the request can wait for them here. Also
+     * returns false if an earlier attempt reached an endpoint, which may have processed the request.
      */
     boolean waitsAtParent() {
         return parentCanResend
@@ -52,11 +52,11 @@ final class TreeRetryPolicy {
     }
 
     /**
-     * Returns the error reply for a failed request. If the request came from a parent load balancer, the reply normally
-     * invites the parent to retry elsewhere.
+     * Returns the error reply for a failed request. If the request came from a parent load balancer, the reply is
+     * marked so that the parent may retry on another child.
      *
-     * <p>There is no invitation if the request has reached an endpoint and we have already retried it. This keeps
-     * retries from multiplying at each level of the tree.
+     * <p>The mark is left off if an endpoint received the request without answering and this load balancer has already
+     * retried it. Otherwise, retries would multiply at each level of the load balancer tree.
      */
     LocalReply reply(LocalReply failure) {
         if (!fromParent) {
@@ -69,19 +69,20 @@ final class TreeRetryPolicy {
     }
 
     /**
-     * Checks whether a child load balancer has declined the request. Call this after all filters have added their
-     * header edits.
+     * Checks whether the response comes from a child load balancer that has declined the request. Also removes the
+     * header that signals this. Call this after all filters have added their header edits, so that none can add the
+     * header back.
      *
      * @param edits the edits to the response headers
-     * @return the reason for declining if the request should be retried on another endpoint, otherwise null
+     * @return the child's reason, or null if the request was not declined or cannot be resent to another endpoint
      */
     @Nullable
     DeclineReason read(ResponseHead head, HeaderEdits edits) {
         Endpoint endpoint = attempt.endpoint();
         DeclineReason reason = endpoint != null && endpoint.isChild() ? DeclineReason.of(head) : null;
         if (reason != null || fromParent) {
-            // This header tells a parent load balancer to retry the request. Remove it so that applications and filters
-            // cannot forge it.
+            // A child load balancer declines a request with a response header that makes its parent retry elsewhere.
+            // Never pass that header on, or an application or filter could forge it to trigger a retry.
             edits.put(DeclineReason.REMOVAL);
         }
         return reason != null && request.mayResend(reason != DeclineReason.UNANSWERED) ? reason : null;

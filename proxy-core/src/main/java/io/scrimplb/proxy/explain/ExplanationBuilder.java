@@ -25,7 +25,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** Collects the steps of an explanation and puts them into words. */
+/** Builds a readable, step-by-step explanation of how the proxy would handle a hypothetical request. */
 final class ExplanationBuilder {
     private static final int MAX_OTHER_ROUTES = 5;
 

@@ -104,7 +104,7 @@ final class UpstreamPreview {
         return queues || upstream.endpoints().stream().anyMatch(pick::isFull);
     }
 
-    /** Returns the endpoints that were selected in at least one sample. */
+    /** Returns the endpoints that the balancer chose at least once while this preview simulated the request. */
     List<Endpoint> chosen() {
         return upstream.endpoints().stream().filter(chosen::containsKey).toList();
     }
@@ -228,7 +228,8 @@ final class UpstreamPreview {
      * Explains to the user how a balancing policy would choose an endpoint.
      *
      * @param cookie the name of the sticky cookie
-     * @param rating a sample endpoint score, used only to find out which metric the policy is using
+     * @param rating the score of any one endpoint. It shows whether a policy that balances by CPU and memory use
+     *     actually has those figures
      */
     private static String describePolicy(
             BalancePolicy policy, String cookie, RequestView request, Optional<Rating> rating) {

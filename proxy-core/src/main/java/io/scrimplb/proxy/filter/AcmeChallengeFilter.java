@@ -31,7 +31,8 @@ public final class AcmeChallengeFilter implements RequestFilter {
             return null;
         }
         int tokenStart = head.pathStart + PATH.length() + 1;
-        // Compare the raw path, since CAs always send it in canonical form.
+        // There is no need to decode or normalize the path, because a CA requests the challenge URL exactly as
+        // specified.
         if (tokenStart >= head.pathEnd || !head.text(head.pathStart, tokenStart).equals(PATH + '/')) {
             return null;
         }

@@ -25,8 +25,9 @@ import java.util.stream.Stream;
  */
 public final class ChildRewrites {
     /**
-     * The maximum number of prefix rewrites that a child reports per application. If the list is truncated, the parent
-     * cannot enforce path-based access rules, because an unlisted rewrite might bypass them.
+     * Maximum number of prefix rewrites per application that a child load balancer reports to its parent. If there are
+     * more, the report is marked as incomplete, and the parent's access checks assume that any path could be rewritten
+     * to a protected one.
      */
     public static final int MAX_PREFIXES = 30;
 
@@ -46,8 +47,8 @@ public final class ChildRewrites {
         boolean changesBelow = application.endpoints().stream()
                 .flatMap(endpoint -> endpoint.content().stream())
                 .anyMatch(LocalContent::mayChangePath);
-        // There is nothing to announce if no path is changed, or if the application has no endpoint that a rewritten
-        // request could reach.
+        // The parent load balancer needs no list of rewrites if neither our filters nor the endpoints change request
+        // paths, or if the application has no endpoints at all.
         if (!(rewritesPaths || changesBelow) || application.endpoints().isEmpty()) {
             return Optional.empty();
         }

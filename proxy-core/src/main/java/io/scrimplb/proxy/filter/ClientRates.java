@@ -14,12 +14,12 @@ import java.util.SplittableRandom;
 /**
  * Holds the token buckets for all rate limits of a proxy. Thread-safe, except for {@link #newLimit} and {@link #use}.
  *
- * <p>Each tenant has a separate table of buckets, so tenants cannot evict each other's clients. The main table takes 1
- * MiB, and each tenant's table 128 KiB.
+ * <p>Each tenant has a separate 128 KiB table of buckets, so tenants cannot evict each other's clients. Rate limits
+ * that belong to no tenant share a 1 MiB table.
  *
  * <p>Limits are cluster-wide. Load balancers {@linkplain #report report} their request counts to each other, and deduct
- * the reported requests from their own buckets. A late report can make a bucket negative, which makes the client wait
- * longer.
+ * the reported requests from their own buckets. If a bucket is already empty when a report arrives, its balance goes
+ * negative, and the client has to wait longer for it to refill.
  *
  * <p>Based on the global token bucket of Raghavan et al., "Cloud Control with Distributed Rate Limiting" (2007),
  * section 3.1.
@@ -29,8 +29,9 @@ public final class ClientRates {
     public static final Duration REPORT_PERIOD = Duration.ofMillis(100);
 
     /**
-     * Maximum number of clients in one usage report. Tenants' clients may fill only half of a report, which leaves room
-     * for the operator's clients.
+     * Maximum number of clients whose request counts fit in one report to the other load balancers. The rate limits of
+     * tenants may use only half of the entries, so that they cannot crowd out the rate limits of the cluster's
+     * operator.
      */
     public static final int MAX_REPORTED = 1024;
 
@@ -71,9 +72,11 @@ public final class ClientRates {
     private volatile int others;
 
     /**
-     * Enables sharing with other load balancers. Must be called before the first limit is created.
+     * Enables the exchange of request counts with other load balancers. Must be called before the first rate limit is
+     * created.
      *
-     * @param secret at least 16 bytes, identical on all load balancers
+     * @param secret the key for the hashes that identify clients; at least 16 bytes, and identical on all load
+     *     balancers
      * @param listener called when {@link #hasLimits} changes; must not block
      */
     public void share(byte[] secret, Runnable listener) {

@@ -3,8 +3,8 @@ package io.scrimplb.proxy.filter;
 import io.scrimplb.proxy.spec.CompressSpec;
 
 /**
- * Enables or forbids compression of the response. The compression itself happens later, after all other changes to the
- * response.
+ * Records on the request whether its response may be compressed. The proxy acts on this setting later, after all other
+ * filters have made their changes to the response.
  */
 record CompressFilter(CompressSpec spec) implements ResponseFilter {
 

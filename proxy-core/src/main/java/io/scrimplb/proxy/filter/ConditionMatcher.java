@@ -53,8 +53,8 @@ final class ConditionMatcher {
          */
         LITERAL,
         /**
-         * Matches only if every possible interpretation of the request meets the condition. Used for {@code unless},
-         * which exempts requests from a filter.
+         * Matches strictly: if applications could interpret the request in several ways, all of them must meet the
+         * condition. Used for {@code unless}, so that an ambiguous path cannot exempt a request from a filter.
          */
         NARROW
     }
@@ -103,12 +103,11 @@ final class ConditionMatcher {
     }
 
     /**
-     * Returns a copy of this condition in which each path prefix and exact path has been transformed.
-     *
-     * <p>Returns null if the condition has no paths. Also returns null if the transformation empties either list,
-     * because an empty list would match every request.
+     * Returns a copy of this condition with {@code change} applied to its path prefixes and exact paths.
      *
      * @param change returns the new path, or null to drop the path
+     * @return the copy, or null if the condition has no paths. Also null if {@code change} drops all prefixes or all
+     *     exact paths, because the resulting empty list would mean "any path"
      */
     @Nullable
     ConditionMatcher withPaths(Function<String, @Nullable String> change) {
@@ -213,8 +212,9 @@ final class ConditionMatcher {
     /**
      * Returns whether a path ends in one of the configured suffixes.
      *
-     * <p>A path can be ambiguous. For example, only some applications treat {@code a.css;v=1} as a CSS file. To be
-     * safe, an ambiguous path matches {@code when} but not {@code unless}, so that the filter runs in both cases.
+     * <p>A path can be ambiguous: only some applications treat {@code a.css;v=1} as a CSS file. If in doubt, the filter
+     * should run. Such a path therefore matches a {@code when} condition, which enables the filter, but not an {@code
+     * unless} condition, which skips it.
      */
     boolean fitsSuffix(RequestPath path) {
         if (suffixes.isEmpty()) {
@@ -227,9 +227,9 @@ final class ConditionMatcher {
         if (anyNameHasSuffix(path.fullyDecoded(), colonEndsName)) {
             return true;
         }
-        // Also check the path before it is fully decoded. Decoding can destroy a suffix that begins with a hexadecimal
-        // digit, such as "db". For example, "a%25db" decodes to "a%db", and a second pass turns "%db" into a single
-        // byte.
+        // The check above used a path that was percent-decoded repeatedly, but an application may decode only once.
+        // That matters for a suffix that begins with a hex digit, such as "db". Decoded once, "a%25db" is "a%db" and
+        // has the suffix. Decoded again, "%db" becomes a single byte. So check the other interpretations too.
         return path.text().indexOf('%') >= 0
                 && suffixes.stream().anyMatch(suffix -> HexFormat.isHexDigit(suffix.charAt(0)))
                 && path.anyReading(path.text().length(), other -> anyNameHasSuffix(other, colonEndsName));
@@ -267,8 +267,9 @@ final class ConditionMatcher {
     }
 
     /**
-     * Returns whether the name of the requested file has one of the configured suffixes. The file is normally the
-     * path's last segment, but {@code /a.php/b.css} requests the script {@code a.php}.
+     * Returns whether the name of the requested file has one of the configured suffixes. The file is the path's last
+     * segment, unless an earlier segment ends in {@code .php}. PHP servers treat {@code /a.php/b.css} as a request for
+     * the script {@code a.php}, so that name is tested instead.
      */
     private boolean resourceHasSuffix(String path) {
         int script = path.toLowerCase(Locale.ROOT).indexOf(SCRIPT + "/");
@@ -277,8 +278,8 @@ final class ConditionMatcher {
 
     private boolean anyNameHasSuffix(String path, boolean colonEndsName) {
         int start = 0;
-        // The end index of the current file name, excluding trailing blanks, which some applications ignore. Lenient
-        // mode also excludes trailing dots.
+        // The end index of the file name being scanned. Some applications ignore blanks and dots at the end of a name,
+        // so trailing blanks are not counted. If "lenient" is set, neither are trailing dots.
         int end = 0;
         byte[] bytes = path.getBytes(ISO_8859_1);
         for (int i = 0; i <= bytes.length; i++) {
@@ -323,8 +324,9 @@ final class ConditionMatcher {
     }
 
     /**
-     * Returns whether two paths might refer to the same resource. For example, many frameworks treat {@code /a/} like
-     * {@code /a}. Likewise, a request for {@code /a.php/b} runs the script {@code /a.php}.
+     * Returns whether an application might serve the resource {@code exact} for a request to {@code path}. For example,
+     * many frameworks treat {@code /a/} like {@code /a}, and PHP servers handle {@code /a.php/b} by running {@code
+     * /a.php}.
      */
     private static boolean leadsTo(String path, String exact) {
         return RequestPath.bare(path).equalsIgnoreCase(RequestPath.bare(exact))

@@ -83,19 +83,20 @@ final class ConditionalFilter implements RequestFilter {
         if (protects) {
             forDestination.add(new Rule(written.when, exceptionsAfter(rewrites)));
         }
-        // Extend restrictions to the rewritten paths. Header filters are not extended, because a header might grant a
-        // privilege.
+        // If the filter restricts a path, also apply it to the rewritten form of that path. Do not do this for filters
+        // that only edit headers: a header might grant a privilege, which must not spread to other paths.
         if (spec.filter().protection() != Protection.NONE) {
             rewrites.forEach(rewrite -> addRuleAfter(rewrite.filter()));
         }
     }
 
     /**
-     * Returns the {@code unless} conditions plus their rewritten forms. For example, if {@code /sync/api} is exempt and
-     * a rewrite strips {@code /sync}, then {@code /api} is exempt too.
+     * Returns the exemptions ({@code unless} conditions) to test against a request's path after rewriting. These are
+     * the configured exemptions plus their rewritten forms. For example, if {@code /sync/api} is exempt and a rewrite
+     * strips {@code /sync}, then the resulting path {@code /api} must be exempt too.
      *
-     * <p>Rewrites that apply only to some paths are ignored, because they could extend an exemption to a protected
-     * path.
+     * <p>No rewritten form is added for a rewrite that has its own {@code when} condition on the path, because that
+     * could extend an exemption to a protected path.
      */
     private List<ConditionMatcher> exceptionsAfter(List<PrefixRewrite> rewrites) {
         Stream<ConditionMatcher> moved = rewrites.stream()
@@ -113,7 +114,8 @@ final class ConditionalFilter implements RequestFilter {
      * Extends this filter's protection to rewritten paths. For example, if the protected path {@code /a/admin} is
      * rewritten to {@code /admin}, then any request that ends up at {@code /admin} is protected too.
      *
-     * <p>Protection is never extended to {@code /}, which would cover the whole application.
+     * <p>The exception is a protected path that is rewritten to {@code /}. Paths match by prefix, so protecting {@code
+     * /} would also restrict the application's public paths.
      */
     private void addRuleAfter(RewriteFilter rewrite) {
         ConditionMatcher when = written.when.withPaths(path -> {
@@ -170,11 +172,12 @@ final class ConditionalFilter implements RequestFilter {
     }
 
     /**
-     * Evaluates the conditions against the request's final path. This applies only to protective filters, such as
-     * logins and limits.
+     * Evaluates the conditions a second time, against the path that will actually be served. This keeps a client from
+     * bypassing a protective filter, such as a login or a limit, by requesting a path that is rewritten to a protected
+     * one.
      *
-     * @param destination the path that will actually be served, for example after a rewrite
-     * @return the filter to run, or null if there is none
+     * @param destination the path that will be served
+     * @return the filter to run, or null if the conditions do not match or the filter is not protective
      */
     @Nullable
     RequestFilter forDestination(ParsedRequest request, RequestPath destination) {
@@ -229,8 +232,9 @@ final class ConditionalFilter implements RequestFilter {
         if (mismatch != null) {
             return new Verdict(null, mismatch);
         }
-        // Evaluate the "unless" conditions, leaving their path tests for later. If condition i can still match,
-        // exemptions[i] holds the verdict that it would produce.
+        // A path can be interpreted in several ways, so paths are tested later, once per interpretation. First test the
+        // other parts of each "unless" condition. exemptions[i] becomes the verdict to use if the path of condition i
+        // also matches, or stays null if that condition is already ruled out.
         @Nullable Verdict[] exemptions = new Verdict[rule.unless.size()];
         int reach = rule.when.reach(path);
         for (int i = 0; i < exemptions.length; i++) {

@@ -11,11 +11,10 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies an application's custom error pages to errors from the proxy and the built-in file server. Responses from the
- * application itself are unchanged.
+ * Shows the error pages configured for an application when the proxy or the built-in file server generates an error.
+ * Error responses that the application itself sends are passed through unchanged.
  *
- * @param pages the pages, kept as strings so that applications can share them. If several pages match a status, the
- *     page with the narrowest status range is used
+ * @param pages the error pages. If several match a status, the page with the narrowest status range is used
  */
 public record ErrorPagesFilter(List<Page> pages) implements ResponseFilter {
 

@@ -10,8 +10,10 @@ public final class MisdirectedFilter implements RequestFilter {
     private final @Nullable Predicate<String> passedThrough;
 
     /**
-     * Creates the filter. It refuses HTTPS requests for TLS passthrough hosts. Such requests occur when a client reuses
-     * another host's connection (RFC 9113, 9.1.1).
+     * Creates the filter.
+     *
+     * <p>The proxy should never see a decrypted request for a host that uses TLS passthrough. However, a client may
+     * send one over a connection that it opened for another host (RFC 9113, 9.1.1). The filter refuses such requests.
      *
      * @param passedThrough tests whether a host uses TLS passthrough; null if there are no such hosts
      */

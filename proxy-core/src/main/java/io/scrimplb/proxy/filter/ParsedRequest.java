@@ -56,11 +56,11 @@ public abstract class ParsedRequest implements FilteredRequest {
     }
 
     /**
-     * Returns the {@link LocalContent#FILE_HEADER} header, or null if it is absent or the sender is not a parent load
-     * balancer.
+     * Returns the value of {@link LocalContent#FILE_HEADER}, or null if that header is absent or the sender is not a
+     * parent load balancer.
      *
-     * <p>A parent uses this header to list the paths that passed its access checks. It also uses the header to ask
-     * which path a request would resolve to.
+     * <p>In a normal request, the value lists the paths that passed the parent's access checks. The header can instead
+     * mark the request as a query, which only asks what the path would be after rewriting.
      */
     public final @Nullable String checkedByParent() {
         return fromParent() ? head().firstValue(FILE_HEADER) : null;
@@ -77,7 +77,10 @@ public abstract class ParsedRequest implements FilteredRequest {
     /** Makes the client use a new connection for future requests. Requests in progress are completed. */
     public void retireConnection() {}
 
-    /** Records the user that a filter has authenticated, so that the name can be passed to scripts. */
+    /**
+     * Records the user that a filter has authenticated, so that the name can be passed on if a script, such as a PHP
+     * page, handles the request.
+     */
     public void setUser(String scheme, String name) {}
 
     /** Asks for compression of the response, or forbids it. */
@@ -100,17 +103,17 @@ public abstract class ParsedRequest implements FilteredRequest {
     public abstract HeaderEdits responseEdits();
 
     /**
-     * Returns the object in which filters store a rewritten path or host. The object is created on first use, and also
-     * takes part in processing the response.
+     * Returns the object in which filters store a rewritten path or host, creating it on first use. That object later
+     * reverses the rewrite in the response's {@code Location} header and cookies.
      */
     public abstract RewrittenTarget rewrite();
 
     /**
-     * Suspends this request and sends a subrequest. The subrequest fails only if the upstream does not respond or the
-     * client disconnects.
+     * Suspends this request and sends a subrequest. An HTTP error status does not count as a failure: the subrequest
+     * fails only if the upstream sends no valid response or the client disconnects.
      *
-     * @param then receives the reply, exactly once and on the event loop. It returns the filter to continue with; see
-     *     {@link SuspendedRequest#resume}
+     * @param then called exactly once with the reply, on the event loop. It returns the filter that the suspended
+     *     request runs next; see {@link SuspendedRequest#resume}
      */
     public final void ask(Subrequest question, Function<LocalReply, RequestFilter> then) {
         ask(question, null, then);
@@ -119,8 +122,8 @@ public abstract class ParsedRequest implements FilteredRequest {
     /**
      * Sends a subrequest, and suspends this request until the subrequest completes.
      *
-     * @param askedMethod null for an ordinary GET. Otherwise an HTTP method, and the subrequest only asks which path
-     *     the endpoint would serve for that method
+     * @param askedMethod null to send an ordinary GET. If set, the subrequest fetches no content. Instead, it asks the
+     *     endpoint which path it would serve, after any rewriting, for a request with this HTTP method
      */
     public void ask(Subrequest question, @Nullable String askedMethod, Function<LocalReply, RequestFilter> then) {
         var unused = suspend(() -> {});

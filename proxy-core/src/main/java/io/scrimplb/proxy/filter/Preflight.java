@@ -32,8 +32,9 @@ final class Preflight implements RequestFilter {
     private static final Set<String> KEPT_HEADERS = Set.of("vary", "allow", "dav", "ms-author-via", "date");
 
     /**
-     * Removes the method override headers and the {@code Range} header from a preflight. A range request could get a
-     * 206 response, and the proxy cannot strip the body from a 206.
+     * Headers to remove from a CORS preflight request. A preflight needs no login, so it must not trigger an action or
+     * get a response body. The method override headers could turn it into another kind of request. {@code Range} could
+     * produce a 206 response, whose body the proxy cannot strip.
      */
     private static final List<HeaderEdit> REQUEST_EDITS = Stream.of(
                     "Range", "X-HTTP-Method-Override", "X-HTTP-Method", "X-Method-Override")
@@ -41,16 +42,18 @@ final class Preflight implements RequestFilter {
             .toList();
 
     /**
-     * The credential headers to strip from a preflight. A genuine preflight never has them. A fake preflight could use
-     * them to access an application session while bypassing the proxy's login.
+     * The credential headers to strip from a CORS preflight request. Preflights are exempt from the proxy's login, so
+     * an attacker could otherwise pose as one to use an application session. Browsers never send these headers in a
+     * real preflight.
      */
     private static final List<String> CREDENTIALS = List.of("cookie", "authorization");
 
     private Preflight() {}
 
     /**
-     * Returns whether an OPTIONS request qualifies as a CORS preflight, which needs no login. The request must have no
-     * body and no protocol upgrade. Otherwise an unauthenticated client could exchange data with the application.
+     * Returns whether an OPTIONS request is safe to treat as a CORS preflight: it must have no body and no protocol
+     * upgrade. Preflights are exempt from login, so either would let an unauthenticated client exchange data with the
+     * application.
      */
     static boolean canRestrict(RequestHead head) {
         return !head.upgrade && !head.lines.chunked && head.lines.contentLength <= 0;

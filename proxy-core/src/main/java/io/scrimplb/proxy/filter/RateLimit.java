@@ -24,9 +24,9 @@ public final class RateLimit {
     private static final long REPORT_NANOS = ClientRates.REPORT_PERIOD.toNanos();
 
     /**
-     * Minimum capacity of a cluster-wide token bucket, measured as the time needed to fill it. Load balancers report
-     * requests to each other in batches. If the bucket were smaller, one late batch could throttle a well-behaved
-     * client.
+     * A cluster-wide token bucket holds at least the tokens that a client earns in this time. Other load balancers
+     * report the client's requests in batches, so even evenly spaced requests are charged all at once. With a smaller
+     * bucket, one late batch could throttle a client that keeps to the limit.
      */
     private static final long SLACK_NANOS = 3 * REPORT_NANOS;
 
@@ -97,8 +97,9 @@ public final class RateLimit {
         }
         long wait = peek(client, nowNanos);
         if (wait == 0 && sharedBurst > burst) {
-            // The cluster-wide token bucket is deliberately oversized, because peers may report late. Use a separate
-            // local bucket to enforce the configured burst size.
+            // The bucket that counts requests across the cluster is larger than the configured burst, so that it can
+            // absorb the peers' batched reports. Enforce the configured burst with a second bucket, keyed by ~client,
+            // that counts only local requests.
             wait = buckets.take(~client, intervalNanos, burst, nowNanos);
         }
         if (wait == 0) {

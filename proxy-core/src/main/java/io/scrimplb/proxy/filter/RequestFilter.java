@@ -24,8 +24,9 @@ public interface RequestFilter extends FilterSpec {
     LocalReply apply(FilteredRequest request);
 
     /**
-     * Called instead of {@link #apply} if an earlier filter has already produced the response. An implementation may
-     * edit that response, for example to add headers, and may add response stages. It must do nothing else.
+     * Lets this filter modify a response that an earlier filter has produced. In that case {@link #apply} is skipped,
+     * and this method is called instead. It must affect only the response, either by editing it (for example, adding
+     * headers) or by adding stages that process it.
      */
     default void prepareResponse(FilteredRequest request) {}
 
@@ -56,17 +57,21 @@ public interface RequestFilter extends FilterSpec {
     }
 
     /**
-     * Returns whether this {@linkplain Protection#ACCESS access filter} also applies to requests rewritten by other
-     * applications.
+     * Returns whether this {@linkplain Protection#ACCESS access filter} must also check requests that reach its path
+     * through another application's route.
      *
-     * <p>Suppose that two applications, "shop" and "blog", share a server. This filter protects {@code /admin} for the
-     * shop. If the blog rewrites a request to {@code /admin}, this filter runs after the blog's own filters.
+     * <p>Suppose that the applications "shop" and "blog" forward to the same server, and this filter protects the
+     * shop's {@code /admin}. A request for the blog could reach that page if a filter of the blog rewrites its path to
+     * {@code /admin}. If this method returns true, this filter checks such a request too, after the blog's own filters.
      */
     default boolean appliesToRewrittenRequests() {
         return true;
     }
 
-    /** Returns the short name shown in request explanations, such as {@code rate-limit}. */
+    /**
+     * Returns the filter's short name, such as {@code rate-limit}. It is shown when a user asks how a request would be
+     * handled.
+     */
     default String name() {
         return "filter";
     }

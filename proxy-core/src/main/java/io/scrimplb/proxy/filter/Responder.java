@@ -48,8 +48,8 @@ public interface Responder extends FilterSpec {
         void read(Consumer<ByteBuffer> reader);
 
         /**
-         * Sends a complete response and closes the call. If {@link #sendHead} has already been called, aborts the
-         * response in progress instead.
+         * Sends a complete response and closes the call. If {@link #sendHead} has already started another response, it
+         * is too late to replace it: that response is aborted, and {@code reply} is not sent.
          */
         void reply(LocalReply reply);
 

@@ -9,17 +9,20 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * Processes a final response before it is sent to the client. The response may come from an endpoint, a responder or
- * the proxy itself. Stages are not called for 1xx responses, upgrades, or connections closed for lack of memory.
+ * Processes a response before it is sent to the client, whether it comes from an application or from the proxy itself.
+ * Stages are not called for 1xx responses or protocol upgrades, or when the proxy drops the connection for lack of
+ * memory.
  *
- * <p>All methods run on the request's event loop and must not block. An exception fails only the current request, with
- * a 500 or by aborting a response that has already started.
+ * <p>All methods run on the request's event loop and must not block. If a method throws, only the current request
+ * fails: the client gets a 500, or the response is aborted if it has already started.
  */
 @FunctionalInterface
 public interface ResponseStage {
     /**
-     * Called at most once, before the response head is sent. A stage is never closed, so it must not hold resources
-     * that need cleanup. Keep such resources in a {@link BodyTransformer} instead.
+     * Called at most once, before the response head is sent.
+     *
+     * <p>A stage gets no callback when the request ends, so it must not hold resources that need cleanup. Keep such
+     * resources in a {@link BodyTransformer}, which the proxy does close.
      */
     void onResponse(Response response);
 
@@ -48,12 +51,14 @@ public interface ResponseStage {
         /**
          * Adds a transformer for the response body. It runs after the transformers of earlier stages.
          *
-         * <p>The {@code ETag} is marked as weak, and {@code Accept-Ranges} and any digest headers are removed. These
-         * changes also apply to HEAD and 304 responses, which have no body. Trailers are unchanged.
+         * <p>Because the body changes, the {@code ETag} is marked as weak, and {@code Accept-Ranges} and any digest
+         * headers are removed. HEAD and 304 responses get the same header changes, so that they match the full
+         * response. Trailers are unchanged.
          *
-         * @param transformer the transformer, which is closed even if it is not used
-         * @return false if the response cannot be transformed. This applies to statuses 204, 205 and 206, and to
-         *     trailers-only gRPC responses. To avoid a 206, remove {@code Range} from the request
+         * @param transformer the transformer, which the proxy closes even if it is never used
+         * @return false if the response cannot be transformed, because it has no content (204, 205 or a trailers-only
+         *     gRPC response) or only partial content (206). A filter can prevent a 206 by removing {@code Range} from
+         *     the request
          */
         boolean transformBody(BodyTransformer transformer);
     }

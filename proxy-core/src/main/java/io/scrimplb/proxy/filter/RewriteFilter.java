@@ -124,8 +124,8 @@ final class RewriteFilter implements RequestFilter {
         }
         String rest = after(asked.text(), prefix);
         if (rest.isEmpty() && path.endsWith("/") && isForPage(head)) {
-            // Redirect to the path with a trailing slash. Otherwise, relative links in the page would point outside the
-            // prefix.
+            // Redirect /app to /app/. Without the slash, a browser would resolve the relative link "x" to /x instead of
+            // /app/x.
             return LocalReply.of(308)
                     .withHeader("Location", encoded(prefix) + "/" + head.text(head.pathEnd, head.targetEnd));
         }

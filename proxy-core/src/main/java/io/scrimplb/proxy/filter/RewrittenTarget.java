@@ -30,8 +30,8 @@ public final class RewrittenTarget implements ResponseStage {
     private boolean preflight;
 
     /**
-     * The path prefix after the rewrite. The next field holds the prefix before the rewrite. Neither has a trailing
-     * slash, and both are null if no prefix was replaced.
+     * The path prefix that the application sees in place of the client's prefix, {@code outside}. Neither has a
+     * trailing slash, and both are null if no prefix was replaced.
      */
     private @Nullable String inside;
 
@@ -54,8 +54,8 @@ public final class RewrittenTarget implements ResponseStage {
     }
 
     /**
-     * Returns whether the request is a {@link Preflight}. If so, the query, interim responses and trailers are not
-     * forwarded.
+     * Returns whether this is a CORS preflight request that was allowed to bypass the login; see {@link Preflight}. To
+     * keep such a request from fetching protected data, its query, interim responses and trailers are not forwarded.
      */
     public boolean isPreflight() {
         return preflight;
@@ -91,7 +91,10 @@ public final class RewrittenTarget implements ResponseStage {
                 : new ScriptContext.Mount(outside, inside, false);
     }
 
-    /** Returns the heap used by the fields whose size the client controls. */
+    /**
+     * Estimates the heap that this object retains, in bytes. Only the host and the path are counted, because a client
+     * can make them long.
+     */
     public int keptBytes() {
         return authority.length() + (path == null ? 0 : path.text().length());
     }
@@ -156,9 +159,9 @@ public final class RewrittenTarget implements ResponseStage {
         if (outside.length() > inside.length()
                 && !sent.equals(Objects.requireNonNull(path).text() + "/")
                 && RequestPath.isWithin(sent, outside, false)) {
-            // The application has already added the public prefix, probably from X-Forwarded-Prefix, so do not add it
-            // again. (The condition above skips redirects that merely append a slash, where a matching prefix is a
-            // coincidence.)
+            // The path already starts with the public prefix. Assume that the application added it, probably from
+            // X-Forwarded-Prefix, and do not add it again. We do not assume this for a redirect from "/x" to "/x/",
+            // because there the application is only echoing the path that it received.
             return sent;
         }
         String mapped = outside + sent.substring(inside.length());
@@ -176,8 +179,8 @@ public final class RewrittenTarget implements ResponseStage {
             String value = attribute.length == 2 ? attribute[1].strip() : "";
             if (attribute[0].strip().equalsIgnoreCase("Path") && value.startsWith("/") && !forWholeHost) {
                 String mapped = outsidePath(value);
-                // Map the cookie path "/" to "/app" and not "/app/", so that the browser also sends the cookie for
-                // "/app" itself.
+                // If the application is published under "/app", its cookie path "/" maps to "/app/". Drop the trailing
+                // slash, or the browser would not send the cookie for "/app" itself.
                 parts.set(
                         i,
                         attribute[0] + "="

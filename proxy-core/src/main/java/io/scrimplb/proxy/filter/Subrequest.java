@@ -12,8 +12,8 @@ import java.util.List;
  * @param upstream the name of the destination upstream, which does not need a route
  * @param target the path and query
  * @param headers the headers, including {@code Host}. Any forwarding headers in this list are sent unchanged
- * @param mayPassProxy whether the subrequest may go through a Scrimp LB on its way. If false, that proxy rejects it as
- *     a loop
+ * @param mayPassProxy whether the destination may itself be behind a Scrimp LB. If false, the subrequest is marked so
+ *     that any Scrimp LB that receives it rejects it as a forwarding loop
  * @param timeout the time limit for the complete response
  * @param maxBodyBytes the maximum size of the response body; a larger response is treated as invalid
  */

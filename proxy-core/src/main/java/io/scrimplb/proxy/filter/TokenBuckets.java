@@ -6,8 +6,8 @@ import java.util.concurrent.atomic.AtomicLongArray;
  * A fixed-size, lock-free table of per-client token buckets. A bucket is represented by a single timestamp: the time
  * when it will be full again. This is the generic cell rate algorithm (ITU-T I.371). Thread-safe.
  *
- * <p>Each client hashes to four slots. If all four are taken, the fullest bucket is evicted. An evicted client starts
- * over with a full bucket, so this choice changes the least.
+ * <p>Each client hashes to four slots. If all four are taken, another client is evicted, and starts over with a full
+ * bucket when it returns. To give away as few tokens as possible, the client whose bucket is closest to full is chosen.
  */
 public final class TokenBuckets {
     static final int WAYS = 4;
@@ -48,8 +48,8 @@ public final class TokenBuckets {
             if (wait > 0) {
                 return wait;
             }
-            // A slot's token state and its client ID are written separately. At worst, a race charges one request to
-            // the wrong client.
+            // A slot's bucket and its client ID are not updated atomically, so two clients can race for the slot. This
+            // is tolerated: at worst, one request is charged to the wrong client.
             if (table.compareAndSet(slot * 2 + 1, fullAt, next)) {
                 if (!known) {
                     table.set(slot * 2, client);
@@ -68,11 +68,12 @@ public final class TokenBuckets {
     }
 
     /**
-     * Deducts tokens that the client used on another load balancer. The balance may become negative.
+     * Deducts tokens that the client used on another load balancer. The balance may become negative. A bucket is stored
+     * as the time at which it will be full again, so deducting tokens postpones that time.
      *
-     * @param costNanos the number of tokens, expressed as their refill time
+     * @param costNanos how long it takes to refill the tokens that were used
      * @param usedNanos when the tokens were used, as a {@link System#nanoTime()} value
-     * @param maxNanos caps the debt. The deduction cannot delay a full refill beyond {@code usedNanos + maxNanos}
+     * @param maxNanos limits the deduction: the time is not postponed beyond {@code usedNanos + maxNanos}
      */
     void charge(long client, long costNanos, long usedNanos, long maxNanos) {
         long used = Math.max(0, usedNanos - originNanos);

@@ -16,8 +16,9 @@ final class UnreportedUsage {
     private static final int WAYS = 4;
 
     /**
-     * Stored as an entry's request count once the entry has been reported. A thread that increments the count later
-     * gets a negative result, and then creates a new entry.
+     * Replaces an entry's request count when the entry is removed for reporting. Another thread may still hold a
+     * reference and increment the count. The negative result tells that thread to count its request in a new entry
+     * instead.
      */
     private static final int TAKEN = Integer.MIN_VALUE;
 
@@ -47,7 +48,10 @@ final class UnreportedUsage {
         slots = new AtomicReferenceArray<>(clients);
     }
 
-    /** Counts one request. If two threads race for a slot, one request may go unreported. */
+    /**
+     * Counts one request for the next report to the other load balancers. The table takes no locks, so a request may go
+     * uncounted if two threads write the same entry at once.
+     */
     void add(long limit, long client, float used) {
         int first = (int) (client & slots.length() / WAYS - 1) * WAYS;
         int weakest = -1;

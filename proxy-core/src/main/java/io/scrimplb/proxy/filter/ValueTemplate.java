@@ -22,8 +22,9 @@ public final class ValueTemplate {
     private static final List<String> PLACEHOLDERS = List.of(CLIENT, HOST, PATH, QUERY);
 
     /**
-     * Matches escape sequences and variables, including the variable syntax of other proxies. The pattern is designed
-     * to avoid false matches in JSON, percent-encoded text and passwords.
+     * Matches escape sequences and placeholders. It also matches the variables of other proxies, such as nginx's {@code
+     * $host}, so that they can be reported as mistakes. The patterns are narrow, because literal text such as JSON,
+     * URLs and passwords also contains braces, percent signs and dollar signs.
      */
     private static final Pattern SPECIAL = Pattern.compile(String.join(
             "|",

@@ -35,26 +35,24 @@ import org.jspecify.annotations.Nullable;
  * Reads sequential requests from a client's HTTP/1.x connection and manages the connection's lifetime. Responses are
  * written by {@link H1ClientStream}.
  *
- * <p>Input that cannot be processed yet, such as pipelined requests, is buffered. Reading stops when the buffer reaches
- * its size limit. An idle connection has no buffer.
- *
- * <p>A half-close by the client can push the buffer past its limit, because the epoll transport then delivers all
- * remaining input at once.
+ * <p>Input that cannot be processed yet, such as pipelined requests, is buffered, and reading pauses when too much is
+ * waiting. Pausing does not strictly bound the buffer: when the client half-closes, Netty's epoll transport reads all
+ * remaining input regardless. An idle connection has no buffer.
  */
 public final class H1ClientConnection extends SweepableHandler {
     /** Amount of buffered input above which reading stops. */
     private static final int MAX_WAITING_BYTES = 64 * 1024;
 
     /**
-     * A connection is dropped if its unprocessed input exceeds 1/4 of the buffer memory budget. This can happen after a
-     * half-close, which delivers all pending input at once. The limit leaves headroom for copying the buffer as it
-     * grows.
+     * A connection is dropped if its unprocessed input exceeds the buffer memory budget divided by this number. Pausing
+     * reads normally keeps the input far smaller, but when a client half-closes, Netty reads all remaining input
+     * regardless.
      */
     private static final int HALF_CLOSED_PART = 4;
 
     /**
-     * Before closing a connection, the proxy checks for unsent data. To save a system call, it skips the check for
-     * output up to this size.
+     * Asking the kernel whether it still holds unsent output costs a system call. If a connection has written no more
+     * than this many bytes, we assume that it does not.
      */
     private static final int SHORT_OUTPUT_BYTES = 16 * 1024;
 
@@ -81,8 +79,8 @@ public final class H1ClientConnection extends SweepableHandler {
     private Phase phase = Phase.HEAD;
 
     /**
-     * Decides how long the client may pause the latest download. Kept after the response ends, because its last bytes
-     * may still be buffered.
+     * Decides how long the client may stop reading the latest response, if that is a download. Still needed after the
+     * proxy has written the whole response, because the client may pause before reading the last buffered bytes.
      */
     private @Nullable PauseAllowance pause;
 
@@ -115,8 +113,8 @@ public final class H1ClientConnection extends SweepableHandler {
     public void channelActive(ChannelHandlerContext context) {
         watch.restart(h1.loop.tick());
         h1.loop.addToSweep(this);
-        // Allow a half-close only without TLS. With TLS, an end of input without close_notify means that the data was
-        // truncated.
+        // A plaintext client may shut down its sending side and still receive its response. Do not allow this with TLS,
+        // where a TCP shutdown without a close_notify alert means that the data was truncated.
         allowHalfClose(context.channel(), !encrypted);
     }
 
@@ -315,8 +313,8 @@ public final class H1ClientConnection extends SweepableHandler {
         Exchange current = exchange;
         boolean read;
         if (current == null) {
-            // No request is in progress, so keep reading unless the client has stopped reading its responses. The size
-            // limit for request heads keeps the input buffer from growing too large.
+            // Read the next request, unless earlier responses are piling up unsent. There is no need to check the input
+            // buffer's size here, because an oversized request head is rejected.
             read = stream.isWritable();
         } else {
             read = input.size() <= MAX_WAITING_BYTES && !current.endpointIsFull();
@@ -487,7 +485,8 @@ public final class H1ClientConnection extends SweepableHandler {
         if (stream.listener().responder() == null) {
             return super.clientText();
         }
-        // The peer is a load balancer, so the client is known only during a request.
+        // This connection comes from a load balancer, which reports the real client's address with each request.
+        // Between requests, there is no client to name.
         InetAddress client = exchange == null ? null : exchange.forwardedClient();
         return client == null ? "a client of a load balancer" : client.getHostAddress();
     }
@@ -532,8 +531,7 @@ public final class H1ClientConnection extends SweepableHandler {
         Exchange current = exchange;
         long unsent = (current == null ? 0 : current.unsentBytes())
                 + LingeringClose.pendingBytes(context().channel());
-        // Measure progress as the bytes that have really been passed on, so subtract those still waiting in buffers.
-        // Message heads make the count slightly inexact, which does not matter.
+        // Bytes that are still waiting in a buffer do not count as progress. The result only needs to be approximate.
         return stream.bytesIn() + stream.bytesOut() - unsent;
     }
 

@@ -39,8 +39,9 @@ final class H1ClientStream implements ClientStream {
     private @Nullable BoundConnections bound;
 
     /**
-     * Identifies the client for pacing, which delays new requests while the client has too many large downloads. Null
-     * until first needed. Empty if the connection may be shared by several clients, in which case there is no pacing.
+     * The key for looking up this client's pacer, which delays new requests while the client has too many large
+     * downloads. Null until first needed. Empty if the connection may carry the requests of several clients; such
+     * connections are not paced.
      */
     private @Nullable OptionalLong pacedClient;
 
@@ -129,8 +130,9 @@ final class H1ClientStream implements ClientStream {
 
     @Override
     public void cut(boolean clientStalls) {
-        // Reset the connection if the client has stopped reading. Also reset it if the response has neither a length
-        // nor chunks, because a normal close would make the truncated response look complete.
+        // The response is being cut short. Use a TCP reset instead of a normal close if the client has stopped reading.
+        // Do the same if the response has neither a length nor chunks, because the client would take a normal close for
+        // the proper end of the body.
         if (clientStalls || framing.closeDelimited()) {
             LingeringClose.reset(channel());
         } else {
@@ -145,7 +147,8 @@ final class H1ClientStream implements ClientStream {
         flush();
         Channel client = channel();
         ByteBuf early = connection.leaveWithInput();
-        // Subtract these bytes, because the relay will count them a second time.
+        // The bytes that followed the upgrade request have already been counted as received. ByteRelay will count them
+        // again when it forwards them, so undo the first count.
         countIn(-early.readableBytes());
         new ByteRelay(h1.loop, client, endpoint.detach(), idleNanos, upgrade)
                 .start(early, afterHead.readRetainedSlice(afterHead.readableBytes()));

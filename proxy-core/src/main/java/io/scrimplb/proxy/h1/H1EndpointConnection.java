@@ -76,8 +76,8 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
     private long idleSinceNanos;
 
     /**
-     * Whether the current request was sent with {@code Connection: close} as a precaution. This is done for endpoints
-     * that have recently sent extra bytes after a response.
+     * Whether the current request was sent with {@code Connection: close} because the endpoint has recently sent stray
+     * bytes after a response. On a reused connection, such bytes could be mistaken for the next response.
      */
     private boolean distrusted;
 
@@ -331,8 +331,9 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
         h1.loop.tick();
         Exchange waiting = exchange;
         if (waiting == null) {
-            // The request went to another endpoint that connected first. Do not pool this unused connection: a
-            // single-threaded server would hang on it, waiting for a request.
+            // The request for which this connection was opened no longer needs it, for example because another endpoint
+            // connected first. Close the connection rather than pool it. A single-threaded server would wait for a
+            // request on it and serve no one else.
             endpoint.connected(h1.loop.now());
             close();
         } else {
@@ -419,18 +420,18 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
         } else if (head.status < 200) {
             current.interimResponse(head);
         } else {
-            // A distrusted endpoint has recently sent stray bytes after a response. We want to know whether it still
-            // does, but stray bytes are recorded only if keepAlive is true. The connection is closed after the response
-            // regardless.
+            // If "distrusted" is set, the endpoint has recently sent stray bytes after a response, and this connection
+            // will be closed whatever the value of keepAlive. Set keepAlive anyway, because it also enables the check
+            // for stray bytes, which tells us whether the endpoint still misbehaves.
             keepAlive = head.keepAlive() || distrusted;
             state = State.BODY;
             boolean announcesBody = head.lines.contentLength != 0 && head.status != 204 && head.status != 304;
             current.responseHead(head, body);
             if (body.done() && exchange == current) {
                 if (announcesBody && channel != null) {
-                    // Many applications wrongly send a body in response to HEAD. TCP may delay that body until we
-                    // acknowledge the headers. Send the ACK now, so that a stray body arrives before the connection is
-                    // reused.
+                    // Many applications wrongly send a body in response to HEAD. It must be detected before the
+                    // connection is reused, or it would be taken for the next response. The sender's TCP stack may hold
+                    // the body back until we acknowledge the headers, so send that ACK now.
                     closing |= !UnreadInput.solicit(channel);
                 }
                 responseEnded(current, in.isReadable());
@@ -483,8 +484,9 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
         closing |= unreadBytes;
         exchange = null;
         state = State.QUIET;
-        // responseEnd() may start the client's next request. Prevent reuse of this connection during the call, because
-        // the TLS engine may still hold unread bytes.
+        // responseEnd() may start the client's next request, which could pick this connection again. With TLS that is
+        // too early: the endpoint may have sent extra bytes that have not been decrypted yet. The flag keeps the
+        // connection out of the pool until the call returns.
         decrypting = encrypts;
         current.responseEnd(this, keepAlive && !lost, body.trailers());
         decrypting = false;
@@ -541,8 +543,8 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
     @Override
     public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
         if (event == ChannelOutputShutdownEvent.INSTANCE) {
-            // A write failed, but the endpoint may already have sent a response that can still be read. Stop writing,
-            // and clear the "lost" flag that exceptionCaught() set.
+            // Netty has shut down the output after a failed write, and exceptionCaught() has marked the connection as
+            // lost. Undo that mark: the input is still open, and the endpoint may already have sent a response.
             lost = false;
             closing = true;
             output.end();

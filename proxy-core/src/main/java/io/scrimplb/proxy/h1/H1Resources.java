@@ -61,11 +61,12 @@ public final class H1Resources implements Exchange.Connector {
     }
 
     /**
-     * Finds the end of a message head and copies the head to {@link ExchangeResources#headBytes}. The first attempt
-     * copies only enough bytes for a typical head. This avoids repeatedly copying the body or pipelined requests.
+     * Copies input to {@link ExchangeResources#headBytes} and searches the copy for the end of the message head. To
+     * avoid copying a body or pipelined requests needlessly, it starts with the size of a typical head, and copies the
+     * rest only if the head does not end there.
      *
-     * @param scanned the number of bytes already searched
-     * @param length the number of bytes to search
+     * @param scanned the number of bytes that earlier calls have searched
+     * @param length the total number of bytes to search, including {@code scanned}
      * @return the index after the head, or -1 if the head is incomplete
      */
     int findHead(ByteBuf in, int scanned, int length) {
@@ -89,7 +90,8 @@ public final class H1Resources implements Exchange.Connector {
     public static int headEnd(byte[] b, int from, int length) {
         for (int i = from; i < length; i++) {
             if (b[i] > '\r') {
-                // This byte is neither CR nor LF, so the next byte cannot complete an empty line and can be skipped.
+                // The LF that ends an empty line always follows a CR or LF. This byte is neither, so skip the next
+                // byte.
                 i++;
             } else if (b[i] == '\n' && i > 0) {
                 byte before = b[i - 1];

@@ -25,24 +25,32 @@ import java.time.Duration;
 import java.util.Map;
 
 /**
- * Serves the HTTP/1.1 connections on which load balancers forward requests to a responder in this process. The load
- * balancer has already applied routes, filters and limits, so the responder receives each request unchanged. The
- * forwarding headers are trusted, so the caller must admit only load balancers. Confined to one event loop.
+ * Reads HTTP/1.1 requests that load balancers forward to this process, and passes them to a responder (an in-process
+ * request handler). No routes or filters are applied here, because the load balancer has already applied them. Confined
+ * to one event loop.
+ *
+ * <p>This class trusts the forwarding headers, so it must only be given connections that come from load balancers.
  */
 public final class ResponderListener {
     /** The maximum value of {@code limits.header-bytes}, plus room for the headers that load balancers add. */
     private static final int MAX_HEADER_BYTES = 272 * 1024;
 
     /**
-     * How long a connection may wait for a request. This is much longer than a load balancer keeps an idle connection,
-     * so that the connection is never closed just as a request arrives.
+     * How long an idle connection stays open. The load balancer's own idle timeout is much shorter, so it closes first.
+     * If this side closed first, it might do so just as the load balancer sends a request.
      */
     private static final Duration IDLE = Duration.ofMinutes(2);
 
-    /** The upper bound of a load balancer's timeout for paused downloads. */
+    /**
+     * How long a download may stay paused. The load balancer enforces its own timeout, so this one is set to the
+     * longest that a load balancer allows.
+     */
     private static final Duration MAX_PAUSE = Duration.ofDays(30);
 
-    /** Pauses a responder as soon as one piece of its response is waiting, because a backend has little memory. */
+    /**
+     * Low write buffer limits, so that little response data piles up for a slow reader. Backend processes run with
+     * little memory.
+     */
     private static final WriteBufferWaterMark WATER_MARK = new WriteBufferWaterMark(8 * 1024, 16 * 1024);
 
     private final H1Resources h1;
@@ -71,8 +79,8 @@ public final class ResponderListener {
             @Override
             protected void initChannel(Channel channel) {
                 ClientAddresses.markShared(channel);
-                // Account for memory by site instead of by client address. All connections come from load balancers, so
-                // the address does not show which site is overloaded.
+                // A connection's memory is normally charged to the client's address. Here every client is a load
+                // balancer, so charge the memory to the site being served instead.
                 ClientAddresses.setMemoryOwner(channel, responder);
                 channel.config().setWriteBufferWaterMark(WATER_MARK);
                 h1.loop.memory().watch(channel);

@@ -34,8 +34,8 @@ final class ResponseFraming {
     void decide(ResponseHead head, RequestFacts request, MessageBody body, boolean mayPersist) {
         modern = request.modern;
         boolean bodiless = head.bodiless(request.isHead);
-        // Omit "Transfer-Encoding: chunked" if there is no body. The exception is a HEAD response, which mirrors the
-        // GET response. A 204 response must never have the header (RFC 9112, 6.1).
+        // Send "Transfer-Encoding: chunked" only with a body or in reply to HEAD, which gets the same headers as GET
+        // would. Status 204 must never have this header, even for HEAD (RFC 9112, 6.1).
         chunked = head.lines.chunked && modern && (!bodiless || (request.isHead && head.status != 204));
         closeDelimited = false;
         if (bodiless) {

@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
 /** Writes response heads for clients. One for each event loop; not thread-safe. */
 final class ResponseWriter {
     /**
-     * A response with this status keeps its {@code Upgrade} header, because it must name the required protocol (RFC
-     * 9110, 15.5.22).
+     * The {@code Upgrade} header is hop-by-hop and is normally stripped. A response with this status keeps it, to tell
+     * the client which protocol is required (RFC 9110, 15.5.22).
      */
     private static final int UPGRADE_REQUIRED = 426;
 

@@ -14,14 +14,15 @@ public final class AbandonedStreams {
     static final int BURST = 4 * H2Limits.MAX_STREAMS;
 
     /**
-     * When a client disconnects, its unanswered streams count as abandoned if they are less than a second old. Older
-     * streams may be legitimate long polls.
+     * Opening streams and disconnecting at once is a form of abuse, whereas giving up after a long wait is normal. When
+     * a client disconnects, an unanswered stream therefore counts against it only if the stream is younger than this.
      */
     public static final long PATIENT_NANOS = 1_000_000_000L;
 
     /**
-     * Maximum number of abandoned streams counted against a client. The count decreases steadily and takes one minute
-     * to fall from this value to zero. A client is therefore blocked for at most a minute after its abuse ends.
+     * Upper bound on a client's count of abandoned streams. A client is blocked while its count is too high, and the
+     * count decreases steadily over time. It takes one minute to fall from this bound to zero, so a block lasts at most
+     * a minute after the abuse ends.
      */
     private static final int MAX_DEBT = 60 * AbuseGuard.RESETS_PER_SECOND;
 

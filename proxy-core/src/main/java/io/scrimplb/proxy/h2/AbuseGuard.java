@@ -20,7 +20,10 @@ final class AbuseGuard {
      */
     static final int RESETS = 200;
 
-    /** Refill rate of the reset budget. An attack sends thousands of resets per second. */
+    /**
+     * The sustained rate of stream resets that a peer is allowed. It is far below the thousands per second seen in an
+     * attack.
+     */
     static final int RESETS_PER_SECOND = 100;
 
     /**
@@ -114,10 +117,9 @@ final class AbuseGuard {
     }
 
     /**
-     * Allows the peer a few more control frames. Called each time we forward a message head or a piece of a body.
-     *
-     * <p>Do not call this for every DATA frame. A peer could earn extra credit by advertising a tiny window, which
-     * splits the body into many frames.
+     * Adds a few frames to the peer's allowance of control frames. Call this once for each message head or body buffer
+     * that we forward, regardless of how many DATA frames it takes to send. If frames were counted, a peer could
+     * inflate its allowance by advertising a tiny flow control window.
      */
     void forwarded() {
         frames = Math.min(USELESS_FRAMES, frames + FRAMES_A_PART);

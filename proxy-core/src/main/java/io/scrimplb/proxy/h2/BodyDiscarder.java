@@ -12,8 +12,8 @@ import io.scrimplb.proxy.transport.LingeringClose;
  */
 public final class BodyDiscarder {
     /**
-     * Maximum number of request body bytes to discard before resetting the stream. Most clients see the response and
-     * stop sending well before this limit.
+     * If a response is sent before the request is complete, the rest of the request body is discarded. The stream is
+     * reset after this many discarded bytes. Most clients see the response and stop sending much sooner.
      */
     static final long MAX_BYTES = 32L * 1024 * 1024;
 

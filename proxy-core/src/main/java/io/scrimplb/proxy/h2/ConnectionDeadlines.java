@@ -31,8 +31,8 @@ final class ConnectionDeadlines {
     }
 
     /**
-     * Restarts the frame timeout if the read completed a frame or left none unfinished. Call this after every read once
-     * the client's SETTINGS frame has arrived.
+     * Restarts the time limit for receiving a frame, unless a frame is incomplete and none has been completed since the
+     * previous call. Call this after every read once the client's SETTINGS frame has arrived.
      */
     void readCompleted(H2Codec codec, long nowNanos) {
         if (!codec.inFrame() || codec.frames() != frames) {
@@ -57,8 +57,9 @@ final class ConnectionDeadlines {
     }
 
     /**
-     * Returns whether a frame or header block has been incomplete for too long. A DATA frame may take any time as long
-     * as bytes keep arriving. The first SETTINGS frame has the same timeout as a request head.
+     * Returns whether the client is sending too slowly. In the middle of a DATA frame, the client must not pause for
+     * longer than the idle timeout. Any other frame or header block, including the first SETTINGS frame, must be
+     * complete within the request header timeout.
      *
      * @param settingsReceived whether the client's first SETTINGS frame has arrived
      */

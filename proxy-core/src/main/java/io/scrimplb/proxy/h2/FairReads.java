@@ -18,8 +18,8 @@ import java.util.concurrent.TimeUnit;
  */
 final class FairReads {
     /**
-     * The number of new streams to open between socket polls during overload. A burst counts as overload when it
-     * reaches twice this size.
+     * The number of streams to open from queued input before the event loop polls its sockets again. Input starts to be
+     * queued when a burst has opened twice this many streams.
      */
     static final int QUANTUM = 128;
 
@@ -55,7 +55,8 @@ final class FairReads {
     private void scheduleTurn() {
         if (!turnScheduled) {
             turnScheduled = true;
-            // Use schedule() with no delay, so that Netty polls the sockets for other clients before it runs the task.
+            // Unlike execute(), schedule() makes Netty poll the sockets before it runs the task, even with a zero
+            // delay. That gives other clients a chance to be read.
             loop.schedule(this::turn, 0, TimeUnit.NANOSECONDS);
         }
     }

@@ -107,8 +107,8 @@ public final class FieldSection extends OpaqueHeaders {
     }
 
     /**
-     * Returns a placeholder status for an interim (1xx) response, and null otherwise. Netty's codec uses the status
-     * only to find out whether another response head will follow.
+     * Returns a fixed 1xx status if this is any interim response, and null otherwise. The real status is not needed,
+     * because Netty's codec calls this method only to learn whether another response head will follow.
      */
     @Override
     @SuppressWarnings("NullAway")
@@ -204,9 +204,9 @@ public final class FieldSection extends OpaqueHeaders {
         private static final long UNLIMITED = 0xffff_ffffL;
 
         /**
-         * The hard limit on a compressed header block, as a multiple of the configured head size limit. Exceeding only
-         * the configured limit results in status 431. Exceeding the hard limit closes the connection without decoding
-         * the block. This bounds the memory used by a CONTINUATION flood (CVE-2024-27316).
+         * Oversized request headers normally get status 431. However, if the compressed block exceeds the configured
+         * size limit by this factor, we close the connection without decoding it. This bounds the memory used by a
+         * CONTINUATION flood (CVE-2024-27316).
          */
         private static final long BLOCK_FACTOR = 2;
 

@@ -79,7 +79,7 @@ final class FrameInput {
             }
             dispatch(in, at, to);
             at += HEADER_BYTES + size;
-            // Decode one frame at a time, so that each frame is counted before it is decoded.
+            // Give the decoder only this frame, because dispatch() must see each frame before it is decoded.
             to.decode(in.readSlice(HEADER_BYTES + size));
         }
         int left = in.readableBytes();
@@ -100,7 +100,8 @@ final class FrameInput {
             if (frame.readableBytes() < HEADER_BYTES) {
                 return false;
             }
-            // Allocate the exact size, because growing the buffer would use twice the memory.
+            // The header is complete, so the frame's size is known. Switch to a buffer of exactly that size. One that
+            // grows automatically could end up twice as large.
             ByteBuf header = frame;
             frame = allocator
                     .directBuffer(HEADER_BYTES + size(header, header.readerIndex()))

@@ -25,8 +25,9 @@ public final class Grpc {
     private Grpc() {}
 
     /**
-     * Returns the trailers to send when the endpoint connection is lost during a call. Their status is UNAVAILABLE,
-     * which makes gRPC clients retry. A stream reset would not.
+     * Returns the trailers that end a call whose connection to the endpoint was lost. Sending them is better than
+     * resetting the client's stream, because they carry the status UNAVAILABLE, which tells a gRPC client that it may
+     * retry.
      */
     public static byte[] lostTrailers() {
         return ("grpc-status: " + UNAVAILABLE + "\r\ngrpc-message: load balancer: " + ErrorCause.RESPONSE_CUT.label()
@@ -67,8 +68,9 @@ public final class Grpc {
     }
 
     /**
-     * Converts an error reply to a gRPC status without a body. The HTTP status is kept for logs and intermediate
-     * proxies.
+     * Adapts an error reply for a gRPC client by replacing the body with {@code grpc-status} and {@code grpc-message}
+     * headers. Although gRPC errors normally have HTTP status 200, the original status is kept, so that logs and
+     * intermediate proxies see the failure.
      */
     public static LocalReply reply(LocalReply reply) {
         ErrorCause cause = reply.cause();

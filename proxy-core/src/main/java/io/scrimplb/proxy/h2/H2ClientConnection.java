@@ -46,8 +46,8 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
     private @Nullable ClientPeer peer;
 
     /**
-     * Decides how long the client may pause the most recently completed download, whose last bytes may still be
-     * buffered.
+     * How long the client may stop reading the response that we most recently finished writing. Its stream has ended,
+     * but its last bytes may still be waiting in our send buffer.
      */
     private @Nullable PauseAllowance pause;
 
@@ -55,11 +55,11 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
     private boolean settingsReceived;
 
     /**
-     * True if we must check for a TCP reset before processing the first input. The check takes one event loop
-     * iteration.
+     * True if the first input must wait for one event loop iteration, so that we can see whether the client has already
+     * reset the TCP connection.
      *
-     * <p>On a plaintext port, an attacker can send requests and reset the connection before we even accept it.
-     * Processing such requests would starve real clients.
+     * <p>On a plaintext port, an attacker can send requests and reset the connection while it is still in the kernel's
+     * accept queue. Processing those requests would take time from real clients.
      */
     private boolean mayBeReset;
 
@@ -70,8 +70,9 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
     private @Nullable ByteBuf deferred;
 
     /**
-     * The number of answered streams minus the number of abandoned streams. A positive value keeps this connection open
-     * even if too many streams from the same IP address have been abandoned.
+     * The number of streams that we answered, minus the number that the client cancelled without waiting. When an IP
+     * address cancels too many streams, we close its connections, but spare those with a positive value. They may
+     * belong to innocent users at the same address.
      */
     private long usefulness;
 
@@ -85,8 +86,8 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
     private long waitingBytes;
 
     /**
-     * A byte counter for detecting progress. It grows when data leaves a stream's buffer. When a stream closes, the
-     * size of its upload is added too.
+     * A running total that progressMark() uses to detect a stalled connection. It counts the bytes that have left the
+     * streams' buffers, plus the bytes that were uploaded by streams that have since closed.
      */
     private long releasedBytes;
 
@@ -180,7 +181,8 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
                 channelReadComplete(context());
             }
         } catch (RuntimeException | Error e) {
-            // Handle the exception as the pipeline would, so that the remaining queued connections are still processed.
+            // Our caller is a loop over many connections, not Netty's pipeline. Pass the exception to our handler
+            // ourselves, so that it does not abort that loop.
             exceptionCaught(context(), e);
         } finally {
             in.release();
@@ -235,14 +237,14 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
     }
 
     /**
-     * Returns whether reading from the client should pause. It pauses in two cases:
+     * Returns whether we hold so much input from this client that reading should pause. That is so in two cases:
      * <ul>
      * <li>Earlier input is still waiting to be processed.
      * <li>Memory is low, and too much of this client's request data is waiting to be forwarded.
      * </ul>
      *
-     * <p>Buffered responses never pause reading, because sending them requires reading the client's WINDOW_UPDATE
-     * frames.
+     * <p>Response data held back by flow control does not count. It is released only by the client's WINDOW_UPDATE
+     * frames, so we must keep reading.
      */
     private boolean inputFull() {
         return deferred != null || (heldInputBytes > H2Limits.FAIR_BYTES && h2().full());
@@ -271,8 +273,9 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
                 && h2().abandoned().areTooMany(peer().inet(), h2().loop().now())) {
             throw Http2Exception.connectionError(Http2Error.ENHANCE_YOUR_CALM, "too many streams were abandoned");
         } else if (codec().connection().remote().numActiveStreams() > H2Limits.MAX_STREAMS) {
-            // Refuse the stream but keep the connection, because the client may not have seen our stream limit yet. We
-            // enforce the limit ourselves because Netty would close the connection on the stream's next frame.
+            // The client has too many open streams, perhaps because it has not yet received the SETTINGS frame with our
+            // limit. Refuse only this stream. We do not leave this check to Netty, which would close the whole
+            // connection when another frame arrived for the refused stream.
             codec().guard().useless(1, h2().loop().now());
             codec().reset(stream, Http2Error.REFUSED_STREAM);
         } else if (codec().connection().remote().numActiveStreams() > H2Limits.THROTTLED_STREAMS
@@ -341,8 +344,8 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
     }
 
     /**
-     * Carries a closing stream's byte count over into the connection's progress counter. Otherwise the counter would
-     * drop, which could hide the progress of other streams.
+     * Preserves a closing stream's contribution to progressMark(). That method sums the bytes forwarded by the open
+     * streams, so its result would otherwise drop now, which could mask the progress of other streams.
      *
      * @param forwardedBytes the bytes that the stream has forwarded to its endpoint
      * @param droppedBytes the buffered bytes being discarded, which do not count as progress
@@ -463,7 +466,8 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
 
     @Override
     public long progressMark() {
-        // Use cumulative counts, because the amount buffered can stay constant while data is flowing.
+        // The result must change whenever data moves. The amount buffered is not enough for that, because it stays
+        // constant if data enters and leaves at the same rate, so include running totals.
         return releasedBytes
                 + begunStreams
                 + streams().sum(H2ClientStream::forwardedBytes)
@@ -545,8 +549,8 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
         if (unreadNanos <= allowed.clientIdle()) {
             return false;
         }
-        // A client that has paused a download is silent. If it keeps sending frames without reading our replies, apply
-        // the normal timeout.
+        // The client has read nothing for longer than the idle timeout. We allow extra time only for a paused download,
+        // and a client that is still sending frames does not count as paused.
         if (!deadlines.isSilent(nowNanos, allowed)) {
             return true;
         }

@@ -202,8 +202,8 @@ final class H2ClientStream extends MultiplexedStream implements H2Stream {
     }
 
     /**
-     * Returns whether the stream can accept more response data. This is always true after the response has ended,
-     * because further data is discarded.
+     * Returns whether the caller may write more response data without waiting. Once the response has ended, writes are
+     * simply discarded, so there is never a need to wait.
      */
     @Override
     public boolean isWritable() {
@@ -248,8 +248,9 @@ final class H2ClientStream extends MultiplexedStream implements H2Stream {
     }
 
     /**
-     * Returns whether to reset the client's stream when the endpoint resets its stream. True for gRPC calls, and once
-     * the response has started. Otherwise the client gets a more helpful error page.
+     * Returns whether a stream reset by the endpoint should be passed on to the client as a reset. Normally the client
+     * gets an error page instead. That is impossible once the response has started, and of no use to a gRPC client, so
+     * this returns true in those two cases.
      */
     @Override
     public boolean takesReset() {
@@ -336,8 +337,9 @@ final class H2ClientStream extends MultiplexedStream implements H2Stream {
     }
 
     /**
-     * Returns the unused capacity of this stream's buffers, plus the buffer memory of its endpoint connection. The
-     * client connection accounts for all other memory.
+     * Returns this stream's buffer memory, other than the buffered data that the client connection already counts. What
+     * remains is the space that is allocated but unfilled in the stream's buffers, and the buffers of its endpoint
+     * connection.
      */
     long extraBytes() {
         long unused = input.heldBytes() - input.size() + output.heldBytes() - output.queuedBytes();

@@ -59,7 +59,10 @@ final class H2Codec implements FrameInput.Frames {
      */
     private static final int MAX_SMALL_CONTINUATIONS = 16;
 
-    /** A placeholder for the output list that Netty's decoder requires but never uses. */
+    /**
+     * Passed to Netty's frame decoder as its output list. The list can be immutable, because the decoder delivers
+     * frames through callbacks and never adds to it.
+     */
     private static final List<Object> NOTHING = List.of();
 
     /** Fraction of a window that must be consumed before a WINDOW_UPDATE is sent. */
@@ -249,9 +252,9 @@ final class H2Codec implements FrameInput.Frames {
     }
 
     /**
-     * Returns whether flow control leaves room for more data after the stream's queued bytes. Netty's {@code
-     * isWritable} is not used because it also counts other streams' queues. One stalled stream could then block the
-     * rest.
+     * Returns whether the stream could send more than the {@code queuedBytes} that it already has waiting. The
+     * corresponding test in Netty's flow controller is unsuitable: it also counts bytes queued by other streams, so one
+     * stalled stream would block the rest.
      */
     boolean canSend(Http2Stream stream, int queuedBytes) {
         return ctx.channel().isWritable()

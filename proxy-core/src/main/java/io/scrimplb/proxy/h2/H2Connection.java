@@ -29,8 +29,8 @@ abstract class H2Connection<S extends H2Stream> extends SweepableHandler impleme
     private boolean dirty;
 
     /**
-     * An upper bound on how much the HPACK table has grown since memory use was last measured. This amount has been
-     * charged to the memory budget.
+     * The bytes charged to the memory budget for growth of the HPACK table since the last memory audit. The charge is a
+     * worst-case estimate, which the next audit replaces with a measurement.
      */
     private int chargedTableBytes;
 
@@ -45,7 +45,7 @@ abstract class H2Connection<S extends H2Stream> extends SweepableHandler impleme
     /**
      * Creates the codec and registers for periodic sweeps. The caller must send the SETTINGS.
      *
-     * @param server whether the peer is a client
+     * @param server whether this end of the connection is the server
      */
     final H2Codec start(boolean server) throws Http2Exception {
         h2.loop().memory().charge(Footprint.HTTP2);

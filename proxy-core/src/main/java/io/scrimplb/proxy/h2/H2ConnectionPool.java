@@ -15,10 +15,10 @@ final class H2ConnectionPool {
     private final Map<EndpointState, List<H2EndpointConnection>> byEndpoint = new IdentityHashMap<>();
 
     /**
-     * Opens a stream on an existing connection, or returns null if all connections are full.
+     * Opens a stream on an existing connection, or returns null if no connection has room.
      *
-     * <p>Even a long-idle connection is safe to use. If the endpoint is just closing it, HTTP/2 tells us that the
-     * request can be retried.
+     * <p>The endpoint may be closing an idle connection just as we reuse it. That is harmless in HTTP/2, because the
+     * endpoint's GOAWAY frame shows that the request was not processed and can be retried.
      */
     @Nullable
     EndpointStream reuse(Endpoint endpoint, Exchange exchange) {

@@ -27,14 +27,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * An HTTP/2 connection to an endpoint, shared by the exchanges of one event loop. The first exchange starts as soon as
- * the connection is established. Further exchanges wait until the endpoint's SETTINGS frame reveals the stream limit.
+ * An HTTP/2 connection to an endpoint, shared by the requests of one event loop. The first request is sent as soon as
+ * the connection is established. Further requests wait for the endpoint's SETTINGS frame, which says how many
+ * concurrent streams are allowed.
  *
- * <p>The connection closes on idle timeout, when the endpoint is removed or sends GOAWAY, or when TCP detects a dead
- * peer.
+ * <p>The connection closes when its idle timeout expires, or when the endpoint is removed, sends GOAWAY or is found to
+ * be dead.
  *
- * <p>PING frames are not used. A gRPC server may react to them by closing the connection, and a busy server answers
- * them late.
+ * <p>Detecting a dead endpoint is left to TCP. PING frames are unsuitable, because a gRPC server may react to them by
+ * closing the connection, and a busy server answers them late.
  */
 final class H2EndpointConnection extends H2Connection<H2EndpointStream> {
     /**
@@ -43,20 +44,25 @@ final class H2EndpointConnection extends H2Connection<H2EndpointStream> {
     static final int MAX_STREAMS = 100;
 
     /**
-     * The limit on stream resets. A connection that reaches the limit takes no new requests. Many clients share a
-     * connection, so the server could mistake their combined cancellations for a Rapid Reset attack.
+     * The number of streams that the proxy may reset before it stops sending new requests on this connection. Many
+     * clients share a connection, so the server could mistake their combined cancellations for a Rapid Reset attack.
      *
-     * <p>Netty servers allow 200 resets. We stop at 100, because the open streams may yet be reset too.
+     * <p>Netty servers tolerate 200 resets. Stopping at 100 leaves room to reset the up to 100 streams that are still
+     * open at that point.
      */
     private static final int MAX_RESETS = 100;
 
     /**
-     * The connection's receive window. It must cover all stream windows together, so that stalled streams cannot block
-     * the others. The factor 2 is needed because the window is replenished only when it is half used.
+     * The flow-control window of the whole connection. It must cover the windows of all streams combined, so that
+     * stalled streams cannot use it up and block the others. It is twice that size because we send a WINDOW_UPDATE only
+     * after consuming half of the window, so up to half may be unavailable to the endpoint.
      */
     private static final int CONNECTION_WINDOW_BYTES = 2 * MAX_STREAMS * WideningWindow.MAX_BYTES;
 
-    /** The second-highest stream ID that a client can use (RFC 9113, 5.1.1). */
+    /**
+     * Once this stream ID has been used, the connection opens no more streams. IDs cannot be reused, and this one is
+     * just below the maximum (RFC 9113, 5.1.1).
+     */
     private static final int LAST_STREAM = Integer.MAX_VALUE - 2;
 
     private static final Logger log = LoggerFactory.getLogger(H2EndpointConnection.class);
@@ -85,11 +91,12 @@ final class H2EndpointConnection extends H2Connection<H2EndpointStream> {
     /**
      * Creates a connection.
      *
-     * @param timeout how long to wait for the endpoint's SETTINGS frame. The same timeout is used to detect an
-     *     unresponsive connection, which then gets no new requests
+     * @param timeout how long to wait for the endpoint's SETTINGS frame. Later, if the endpoint sends nothing for this
+     *     long after a request, the connection stops taking new requests
      * @param secure whether the connection uses TLS
-     * @param single whether to serve only one exchange, as required with the PROXY protocol
-     * @param elsewhere called for each waiting exchange that must move to another connection
+     * @param single whether to serve only one request. The PROXY protocol requires this, because it ties a connection
+     *     to one client
+     * @param elsewhere called for each request that waited for this connection but must use another one
      */
     H2EndpointConnection(
             H2Resources h2,
@@ -118,8 +125,8 @@ final class H2EndpointConnection extends H2Connection<H2EndpointStream> {
         if (closing || isOutdated() || (silent && h2().loop().now() - askedNanos > timeout.toNanos())) {
             return false;
         }
-        // Until the SETTINGS frame arrives, estimate the stream limit. Requests beyond the estimate can then open
-        // another connection without waiting.
+        // The endpoint's stream limit is unknown until its SETTINGS frame arrives. Until then, accept only as many
+        // requests as we expect it to allow, so that the rest go to another connection right away.
         return settingsReceived
                 ? takesStream()
                 : waiting.count() + (served() ? 1 : 0) < pool.expectedStreams(endpoint.state());
@@ -240,8 +247,8 @@ final class H2EndpointConnection extends H2Connection<H2EndpointStream> {
                         .initialWindowSize(WideningWindow.ENDPOINT_BYTES)
                         .maxHeaderListSize(snapshot().limits().headerBytes()),
                 CONNECTION_WINDOW_BYTES);
-        // Apply the window size without waiting for the endpoint's acknowledgement. This is safe because every stream
-        // is opened after the SETTINGS frame has been sent.
+        // A new stream window size normally takes effect when the peer acknowledges our SETTINGS frame. We can apply it
+        // at once, because no stream is open yet, so the endpoint will read the frame before any request.
         created.receiving().initialWindowSize(WideningWindow.ENDPOINT_BYTES);
         if (!waiting.beginFirst(this) && single) {
             end(Http2Error.NO_ERROR);
@@ -316,15 +323,16 @@ final class H2EndpointConnection extends H2Connection<H2EndpointStream> {
 
     // ---- Methods for streams
 
-    /** Does nothing, because bytes sent to endpoints are counted when they are read from the client. */
+    /** Does nothing. The traffic statistics already counted the request's bytes when they were read from the client. */
     @Override
     public void sent(int bytes) {}
 
     /**
-     * Returns the connection's heap usage, or 0 while streams are open.
+     * Returns the heap usage that counts against this connection when the proxy is short of memory and must choose what
+     * to close.
      *
-     * <p>A busy connection's memory is attributed to its individual exchanges. Otherwise a memory shortage could close
-     * the whole connection and abort several clients' requests.
+     * <p>While streams are open, the result is 0, and the memory counts against the individual requests instead. The
+     * proxy then aborts single requests rather than a connection that several clients share.
      */
     @Override
     public long heapBytes() {
@@ -370,7 +378,10 @@ final class H2EndpointConnection extends H2Connection<H2EndpointStream> {
 
     // ---- Closing
 
-    /** Does nothing, because the response may still arrive after the request has ended. */
+    /**
+     * Called when the proxy has finished sending a request. Does nothing, because the stream must stay open for the
+     * response.
+     */
     @Override
     public void localEnded(Http2Stream stream) {}
 
@@ -429,7 +440,10 @@ final class H2EndpointConnection extends H2Connection<H2EndpointStream> {
         }
     }
 
-    /** Does nothing, because {@link #sweep} closes the connection once its streams have ended. */
+    /**
+     * Does nothing. The periodic {@link #sweep} notices by itself that the proxy is draining, and closes the connection
+     * once its streams have ended.
+     */
     @Override
     public void drain() {}
 }

@@ -97,7 +97,7 @@ final class H2EndpointStream implements EndpointStream, H2Stream {
 
     @Override
     public void flush() {
-        // The connection flushes at the end of the event loop iteration.
+        // Nothing to do: the connection flushes all its streams at the end of the event loop iteration.
     }
 
     @Override
@@ -353,7 +353,8 @@ final class H2EndpointStream implements EndpointStream, H2Stream {
         drop();
         Http2Stream of = stream;
         if (of != null && of.state().localSideOpen()) {
-            // The response is complete, so cancel the rest of the request.
+            // The endpoint finished its response before we finished sending the request. It does not need the rest, so
+            // cancel the stream.
             reset(Http2Error.CANCEL);
         }
     }

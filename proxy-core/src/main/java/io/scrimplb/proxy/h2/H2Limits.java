@@ -13,8 +13,8 @@ public final class H2Limits {
     public static final int MAX_STREAMS = 128;
 
     /**
-     * Stream limit for a client that has recently exhausted the memory budget. Browsers use the same limit for parallel
-     * HTTP/1.1 requests.
+     * The reduced limit on concurrent streams for a client that has recently exhausted the memory budget. Six is still
+     * workable: browsers make no more parallel requests than that over HTTP/1.1.
      */
     public static final int THROTTLED_STREAMS = 6;
 
@@ -28,14 +28,14 @@ public final class H2Limits {
     public static final int CONNECTION_WINDOW_BYTES = 512 * 1024;
 
     /**
-     * The request buffer that every connection is guaranteed, even when memory is low. An HTTP/1.1 connection gets the
-     * same amount.
+     * How many bytes of request data an HTTP/2 connection may always buffer, even when memory is low. This matches what
+     * an HTTP/1.1 connection may buffer.
      */
     static final int FAIR_BYTES = 64 * 1024;
 
     /**
-     * How far a client's unsent output may exceed the channel's low water mark. Beyond this limit, the proxy stops
-     * reading from the client.
+     * Limits the data waiting to be sent to a client. When that data exceeds the channel's low water mark by this many
+     * bytes, the proxy stops reading from the client.
      *
      * <p>This protects against clients that send requests or PINGs but never read the replies. Ordinary downloads stay
      * below the limit.

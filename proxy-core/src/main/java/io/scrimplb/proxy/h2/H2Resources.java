@@ -149,8 +149,8 @@ public final class H2Resources {
      */
     int lend(int bytes, boolean extra) {
         long lendable = budgetBytes / EASY_PART / (extra ? 2 : 1);
-        // Subtract buffered data as well as reserved memory. A stream may still hold data after releasing its
-        // reservation.
+        // Reservations (givenBytes) do not cover all memory in use, because a stream may still buffer data after
+        // releasing its reservation. Subtract the buffered data (heldBytes) too.
         int given = (int) Math.max(0, Math.min(bytes, lendable - givenBytes - heldBytes));
         givenBytes += given;
         return given;

@@ -7,8 +7,8 @@ import java.lang.reflect.Method;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Measures the heap used by an HPACK decoder's dynamic table (RFC 7541, 4). A malicious peer can make the table use 18
- * KB by sending just 500 bytes.
+ * Measures the heap used by an HPACK decoder's dynamic table (RFC 7541, 4). This cannot be estimated from the bytes
+ * received, because a malicious peer can make the table use 18 KB by sending just 500 bytes.
  *
  * <p>The table is read by reflection, because Netty has no API for it. If reflection fails, the table is assumed to be
  * full.
@@ -45,8 +45,8 @@ final class HpackTableSize {
     }
 
     /**
-     * Returns the maximum table growth that a field block of this size can cause. Each entry takes at least two bytes
-     * in the block.
+     * Returns how much the heap usage of the HPACK table can grow when a header block of this size is decoded. In the
+     * worst case, every two bytes of the block add an entry to the table.
      */
     static int maxGrowth(int blockBytes) {
         return Math.min(MAX_BYTES, blockBytes / 2 * (COUNTED_OVERHEAD_BYTES + UNCOUNTED_BYTES));

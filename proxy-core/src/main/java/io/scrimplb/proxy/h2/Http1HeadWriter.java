@@ -128,7 +128,8 @@ final class Http1HeadWriter {
         }
 
         private static boolean is(byte[] b, int start, String word) {
-            // A case-insensitive comparison is safe here, because upper-case names have already been rejected.
+            // HTTP/2 requires lower-case names, but HeaderField.is ignores case. That is harmless, because names with
+            // upper-case letters were rejected earlier.
             return HeaderField.is(b, start, word);
         }
     }

@@ -141,7 +141,10 @@ public abstract class MultiplexedStream implements ClientStream {
         pause = allowance;
     }
 
-    /** Returns whether the response may stay unread although the idle timeout has expired. */
+    /**
+     * Returns whether the client may keep this download paused. If so, the stream stays open even though its idle
+     * timeout has expired.
+     */
     final boolean mayStayPaused(long pausedNanos) {
         return pause != null && pause.permits(pausedNanos, bytesTaken());
     }
@@ -177,8 +180,8 @@ public abstract class MultiplexedStream implements ClientStream {
     }
 
     /**
-     * Returns whether the client is reading too slowly or has stopped reading. Used after the exchange has ended, while
-     * the end of the response is still buffered.
+     * Returns whether the client is reading the response too slowly or not at all. Used once the whole response has
+     * been written to this stream, while part of it is still waiting to be sent.
      */
     protected final boolean stalls(long nowNanos) {
         if (rate == null) {

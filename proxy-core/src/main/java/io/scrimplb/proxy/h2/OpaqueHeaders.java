@@ -13,7 +13,10 @@ import org.jspecify.annotations.Nullable;
  * Subclasses override the few methods that Netty's codec actually calls.
  */
 abstract class OpaqueHeaders extends EmptyHeaders<CharSequence, CharSequence, Http2Headers> implements Http2Headers {
-    /** A placeholder for any 1xx status. Netty's codec treats all interim statuses alike. */
+    /**
+     * The status reported to Netty's codec for every 1xx response. The codec only needs to know that the response is an
+     * interim one, so the exact code does not matter.
+     */
     static final AsciiString INTERIM = AsciiString.cached("100");
 
     @Override

@@ -73,7 +73,8 @@ public final class RequestTranslator {
     }
 
     /**
-     * Returns the key generated for the HTTP/1.1 upgrade of a WebSocket request (RFC 8441), or null for other requests.
+     * Returns the {@code Sec-WebSocket-Key} generated for a WebSocket request, or null for other requests. HTTP/2 and
+     * HTTP/3 clients send no key (RFC 8441), but the HTTP/1.1 form of the request needs one.
      */
     public byte @Nullable [] webSocketKey() {
         return webSocketKey;
@@ -181,8 +182,8 @@ public final class RequestTranslator {
         boolean extended = pseudo[PseudoHeader.PROTOCOL] != ABSENT;
         boolean connect = valueIs(in, method, "CONNECT");
         if (connect && !extended) {
-            // Only check that a plain CONNECT is well-formed (RFC 9113, 8.5). The HTTP/1.1 parser rejects the method
-            // later.
+            // A plain CONNECT is not supported, but it is rejected later, when the translated request is parsed as
+            // HTTP/1.1. Here we only check that it is well-formed (RFC 9113, 8.5).
             return pseudo[PseudoHeader.SCHEME] == ABSENT
                             && pseudo[PseudoHeader.PATH] == ABSENT
                             && pseudo[PseudoHeader.AUTHORITY] != ABSENT
@@ -228,7 +229,8 @@ public final class RequestTranslator {
     }
 
     private @Nullable LocalReply refusal(FieldSection in, boolean secure) {
-        // The scheme "https" is also valid on a plaintext connection, because a proxy in front may have terminated TLS.
+        // A TLS connection requires the scheme "https". A plaintext connection accepts both "http" and "https", because
+        // a proxy in front of us may have terminated TLS.
         if (!valueIs(in, pseudo[PseudoHeader.SCHEME], "https")
                 && (secure || !valueIs(in, pseudo[PseudoHeader.SCHEME], "http"))) {
             return LocalReply.MISDIRECTED;

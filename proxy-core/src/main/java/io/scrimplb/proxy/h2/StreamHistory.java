@@ -35,7 +35,10 @@ final class StreamHistory {
         }
     }
 
-    /** Returns true if the stream was opened, or is too old to be tracked. */
+    /**
+     * Returns whether a stream with this ID was ever opened. Only recent IDs are tracked; older ones are assumed to
+     * have been opened.
+     */
     boolean wasUsed(int streamId) {
         return !remembers(streamId) || get(used, streamId >>> 1);
     }

@@ -31,8 +31,8 @@ final class StreamInput {
     private ByteBuf held = Unpooled.EMPTY_BUFFER;
 
     /**
-     * The extra bytes added to the connection's flow-control window for this stream. Without them, this stream's
-     * buffered data could fill the window and block other streams.
+     * All streams share the connection's flow-control window, so data buffered for this stream could use it up and
+     * block the others. This is the number of bytes by which that window has been enlarged to compensate.
      */
     private int lentBytes;
 
@@ -168,8 +168,8 @@ final class StreamInput {
         }
         if (held.writableBytes() < size) {
             int needed = held.readableBytes() + size;
-            // Double the capacity to reduce copying, but only while memory is plentiful. Always leave some spare
-            // capacity, or each tiny frame would copy the whole buffer.
+            // Allocate spare capacity, or each tiny frame would copy the whole buffer. Double the size if memory is
+            // plentiful, and otherwise add only an eighth.
             int room = connection.h2().hasSpareMemory() ? needed * 2 : needed + needed / 8;
             ByteBuf joined = connection.context().alloc().directBuffer(room).writeBytes(held);
             held.release();

@@ -175,20 +175,21 @@ final class StreamLifecycle implements Http2LifecycleManager {
     private void streamError(Http2Exception.StreamException fault, boolean outbound) throws Http2Exception {
         Http2Stream stream = connection.stream(fault.streamId());
         if (outbound) {
-            // An outbound error means that data was still queued for a stream that has ended.
+            // The error came from our own write: data was still queued when the stream ended. Do not penalize the peer,
+            // and just make sure that the stream is fully closed.
             if (stream != null && stream.state() != Http2Stream.State.CLOSED) {
                 reset(stream, fault.error());
             }
             return;
         }
         if (stream == null && fault.error() == Http2Error.STREAM_CLOSED && history.wasReset(fault.streamId())) {
-            // The peer sent this frame before it read our RST_STREAM, so the frame is not an error (RFC 9113, 5.1).
-            // Netty has already reopened the flow-control window.
+            // Ignore a frame on a stream that we have reset. The peer may have sent it before reading our RST_STREAM
+            // (RFC 9113, 5.1). Netty has already credited any discarded data back to the flow-control window.
             return;
         }
         if (fault.error() == Http2Error.REFUSED_STREAM) {
-            // Apply only the mild penalty for a useless frame. The client may have exceeded the stream limit
-            // innocently, before reading our SETTINGS.
+            // The client exceeded the stream limit, perhaps innocently, before reading our SETTINGS. For abuse
+            // detection, count this as a useless frame, which is penalized less than a stream reset.
             guard.useless(1, clock.getAsLong());
         } else {
             guard.reset(clock.getAsLong());

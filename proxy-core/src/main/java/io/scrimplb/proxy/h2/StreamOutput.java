@@ -151,10 +151,11 @@ final class StreamOutput {
     }
 
     /**
-     * Returns a progress counter for detecting a stalled stream.
+     * Returns a counter that stops changing when this stream is stalled.
      *
-     * <p>If flow control allows sending, the stream may just be queued behind other streams. Any progress on the
-     * connection then counts as progress for this stream.
+     * <p>The counter includes the bytes that this stream has written. While the stream's flow-control window is open,
+     * it also includes the progress of the whole connection, so that a stream that is merely queued behind others does
+     * not look stalled.
      */
     long pendingMark() {
         boolean waitsForSocket = connection.codec().hasWindow(stream);

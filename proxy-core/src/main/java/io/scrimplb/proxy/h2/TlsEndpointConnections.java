@@ -75,14 +75,18 @@ public final class TlsEndpointConnections implements Exchange.Connector {
     }
 
     /**
-     * Returns whether the request needs HTTP/1.1, because HTTP/2 supports neither upgrades nor connection-based
-     * authentication.
+     * Returns whether the request must be sent over HTTP/1.1. This applies to a request with an {@code Upgrade} header,
+     * and to a login such as NTLM that authenticates the whole connection. HTTP/2 allows neither.
      */
     private static boolean needsHttp1(Exchange exchange) {
         return exchange.facts().upgrades() || exchange.facts().logsIn();
     }
 
-    /** Makes an exchange wait for a connection that is being opened. If no such connection has room, opens another. */
+    /**
+     * Makes an exchange wait for a new connection. Exchanges can share an HTTP/2 connection, so it joins one that is
+     * already being opened if that connection is expected to have a stream to spare. Otherwise, another connection is
+     * opened.
+     */
     private void await(EndpointTls tls, Endpoint endpoint, Duration timeout, WaitingExchange waiting) {
         if (pool.join(endpoint, waiting)) {
             return;
@@ -93,8 +97,8 @@ public final class TlsEndpointConnections implements Exchange.Connector {
         }
         AlpnHandler created = new AlpnHandler(tls, endpoint, timeout, false, waiting);
         if (!endpoint.state().http1Only()) {
-            // Let later requests wait for the new connection. Any connection already in the map is full, so it can be
-            // replaced.
+            // Register the new connection so that later requests can wait for it. This may overwrite an earlier
+            // connection's entry, which is harmless because that connection cannot take any more requests.
             undecided.put(endpoint.state(), created);
         }
         connect(created, null);

@@ -28,7 +28,7 @@ final class WaitingExchange implements PendingConnection {
         return exchange == null;
     }
 
-    /** Removes and returns the exchange, or returns null if it is no longer waiting. */
+    /** Hands the waiting exchange over to the caller. Returns null if it has already been taken or abandoned. */
     @Nullable
     Exchange take() {
         Exchange taken = exchange;

@@ -13,8 +13,9 @@ final class WideningWindow {
     static final int ENDPOINT_BYTES = 16 * 1024;
 
     /**
-     * The standard window size, enough for 40 Mbit/s at a 50 ms round trip. When memory is short, smaller windows get
-     * to grow first. For responses from endpoints, a larger window never shrinks below this size.
+     * The boundary between small and large windows, enough for 40 Mbit/s at a 50 ms round trip. When memory is short,
+     * only small windows may grow. Once the window for an endpoint's response has reached this size, it never shrinks
+     * below it.
      */
     static final int USUAL_BYTES = 256 * 1024;
 
@@ -29,10 +30,10 @@ final class WideningWindow {
     private boolean closed;
 
     /**
-     * Creates a stream's flow-control window.
+     * Creates the flow-control window for data received on a stream.
      *
-     * @param client whether the sender is a client. If so, resizing the stream's window also resizes the connection's
-     *     window
+     * @param client whether the data comes from a client rather than an endpoint. For a client, the connection-level
+     *     window grows and shrinks along with this one
      */
     WideningWindow(H2Connection<?> connection, Http2Stream stream, boolean client) {
         this.connection = connection;
@@ -42,10 +43,11 @@ final class WideningWindow {
     }
 
     /**
-     * Grows or shrinks the window by the number of bytes just received. A growing window doubles with each full window
-     * of data.
+     * Adjusts the window size after data has arrived. The size changes by at most {@code bytes}, so it can double in
+     * the time it takes to receive one full window.
      *
-     * @param shrinks true to shrink the window, for example because earlier data is still buffered
+     * @param shrinks true to shrink the window instead of growing it, for example because earlier data is still
+     *     buffered
      * @param rest an upper bound on the number of bytes still expected
      */
     void received(int bytes, boolean shrinks, long rest) {

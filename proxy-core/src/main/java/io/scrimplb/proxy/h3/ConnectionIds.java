@@ -53,7 +53,10 @@ final class ConnectionIds implements QuicConnectionIdGenerator, QuicTokenHandler
     private boolean retrying;
     private InetAddress client = InetAddress.getLoopbackAddress();
 
-    /** @param validating reports whether clients without a token must currently validate their address */
+    /**
+     * @param validating reports whether new clients must currently prove that their source address is genuine, by
+     *     echoing the token from a QUIC Retry packet
+     */
     ConnectionIds(int tag, int index, byte[] key, BooleanSupplier validating) {
         this.tag = tag;
         this.index = index;
@@ -85,8 +88,9 @@ final class ConnectionIds implements QuicConnectionIdGenerator, QuicTokenHandler
     }
 
     /**
-     * Records who sent the datagram that is about to be processed. Connection IDs depend on this address, so a client
-     * cannot predict other clients' IDs.
+     * Records who sent the datagram that is about to be processed. A new connection's ID is an HMAC of this address and
+     * a value that the client chose. Without the address, a client could obtain another client's ID by choosing the
+     * same value.
      */
     void reading(InetAddress sender) {
         client = sender;
@@ -102,8 +106,8 @@ final class ConnectionIds implements QuicConnectionIdGenerator, QuicTokenHandler
     }
 
     private ByteBuffer firstOwn(ByteBuffer firstId) {
-        // Of a client's initial datagrams, one may open a connection while another triggers a Retry. Use different IDs
-        // for these two purposes, to avoid a collision.
+        // The ID in a Retry packet and the ID of a new connection are derived from the same input. A client that sends
+        // several initial datagrams can get both, so mix in the purpose to keep the two IDs distinct.
         mac.update(retrying ? FOR_RETRY_ID : FOR_ID);
         mac.update(ByteBuffer.allocate(1).put((byte) client.getAddress().length).flip());
         mac.update(client.getAddress());
@@ -112,8 +116,8 @@ final class ConnectionIds implements QuicConnectionIdGenerator, QuicTokenHandler
     }
 
     /**
-     * Returns an additional ID for connection migration. The input is ignored, because Netty requests several IDs with
-     * the same input.
+     * Returns an additional ID for connection migration. The ID is not derived from {@code input}, because Netty passes
+     * the same input several times and needs a different ID each time.
      */
     @Override
     public ByteBuffer newId(ByteBuffer input, int length) {

@@ -53,8 +53,8 @@ import org.slf4j.LoggerFactory;
  * A client's QUIC connection, including its handshake. Each request is a stream. An idle timeout, a protocol violation
  * or closing the listener ends the connection. Runs on the event loop of its socket.
  *
- * <p>If the client's address changes, the client is asked to reconnect. This is necessary because access rules, bans
- * and limits keep using the address from the handshake.
+ * <p>QUIC lets a connection survive a change of the client's IP address. However, access rules, bans and limits would
+ * still be applied to the original address, so such a client is asked to reconnect.
  */
 final class H3ClientConnection extends SweepableHandler
         implements MultiplexedStream.Connection, NativeMemoryGuard.Suspect {
@@ -152,8 +152,9 @@ final class H3ClientConnection extends SweepableHandler
     private long updatedNanos;
 
     /**
-     * The number of answered streams minus the number of abandoned streams. The proxy closes the connections of a
-     * client that abandons too many streams. A positive value exempts this connection.
+     * The number of streams answered on this connection, minus the number that the client abandoned. When too many
+     * streams have been abandoned from one IP address, the proxy closes those connections from that address on which
+     * this value is zero or less.
      */
     private long usefulness;
 
@@ -207,8 +208,8 @@ final class H3ClientConnection extends SweepableHandler
         LimitSpec limits = context().snapshot().limits();
         long headBytes = (long) HEAD_FACTOR * limits.headerBytes() + (long) FIELD_BYTES * limits.headerCount();
         var settings = new DefaultHttp3SettingsFrame(new Http3Settings().maxFieldSectionSize(headBytes));
-        // Add the failure handler before the codec. Adding the codec can fail immediately, if the client does not let
-        // us open a control stream.
+        // The codec opens a control stream as soon as it is added, which fails if the client does not allow one. The
+        // failure handler must already be in the pipeline by then.
         ctx.pipeline()
                 .addLast(new Failures())
                 .addAfter(
@@ -225,7 +226,7 @@ final class H3ClientConnection extends SweepableHandler
                 closeSoon(Http3ErrorCode.H3_EXCESSIVE_LOAD);
             }
         }
-        // If the connection has closed, do not pass the stream on, so that Netty never starts reading it.
+        // Netty starts reading a stream once it is passed down the pipeline. Avoid that if the connection has closed.
         if (!closed) {
             ctx.fireChannelRead(stream);
         }
@@ -259,8 +260,8 @@ final class H3ClientConnection extends SweepableHandler
     private boolean admits(QuicStreamChannel stream) {
         nextStreamId = Math.max(nextStreamId, stream.streamId() + STREAM_ID_STEP);
         if (streams.size() >= H2Limits.MAX_STREAMS) {
-            // By our count the stream limit has been reached, but the QUIC library has allowed another stream. So the
-            // client must have cancelled some streams. Find them and close them.
+            // The QUIC library enforces the same stream limit, yet it has accepted this stream. Our list must therefore
+            // contain streams that the client has cancelled without our noticing. Close them.
             eachStream(H3ClientStream::endIfCancelled);
         }
         if (usefulness <= 0 && resources.abandoned().areTooMany(peer.inet(), loop.now())) {
@@ -316,8 +317,9 @@ final class H3ClientConnection extends SweepableHandler
     }
 
     /**
-     * Records that the client opened a stream and quickly gave it up without waiting for a response. A client that does
-     * this too often is disconnected. Trusted proxies are exempt because they carry many clients.
+     * Records that the client opened a stream and soon cancelled it without waiting for a response. A client that does
+     * this too often is disconnected. If the client is a trusted proxy, it is exempt, because its connection carries
+     * the requests of many users.
      */
     void abandoned() {
         if (--usefulness < 0 && !context().snapshot().trusted(listener()).contains(peer.inet())) {
@@ -378,9 +380,9 @@ final class H3ClientConnection extends SweepableHandler
         eachStream(stream -> stream.sweep(nowNanos));
         updateProgress();
         drain();
-        // Shut down an idle connection when it times out. Also shut it down if it seems to hold a lot of unread data.
-        // That happens after an aborted upload: quiche frees the data, but our estimate still charges it to the memory
-        // budget.
+        // Shut down an idle connection if it has timed out, or if our estimate of its unread data is high. An aborted
+        // upload leaves the estimate too high, because the QUIC library discards the data without our reading it.
+        // Closing the connection stops those bytes from counting against the memory budget.
         if (streams.isEmpty()
                 && (nowNanos - idleSinceNanos > (QuicSocket.hasRoom(loop) ? deadlines.clientIdle() : CROWDED_IDLE_NANOS)
                         || progress.unreadBytes() > H2Limits.CONNECTION_WINDOW_BYTES)) {
@@ -402,8 +404,8 @@ final class H3ClientConnection extends SweepableHandler
                 control(new DefaultHttp3UnknownFrame(RESERVED_FRAME, Unpooled.EMPTY_BUFFER));
             }
         }
-        // Finish the shutdown once the last stream has ended and the client has gone quiet. If the client keeps sending
-        // packets, close after a fixed timeout.
+        // During shutdown, close the connection once its last stream has ended and the client has stopped sending
+        // packets. Wait no longer than SENDING_NANOS for the client to stop.
         if (streams.isEmpty()
                 && firstRefusedId != ALL_STREAMS
                 && (progress.mayClose(idleSinceNanos, nowNanos)
@@ -460,8 +462,8 @@ final class H3ClientConnection extends SweepableHandler
     }
 
     /**
-     * Aborts the handshake if the client has sent too many bytes. The limit protects memory, because anyone can send
-     * valid Initial packets, even from a spoofed address.
+     * Aborts the handshake if the client has sent too many bytes. The QUIC library buffers handshake data before the
+     * client's address is verified, so without a limit anyone could use up memory with spoofed packets.
      */
     void limitHandshake() {
         if (!established && unexplainedBytes() > MAX_HANDSHAKE_BYTES) {
@@ -539,7 +541,8 @@ final class H3ClientConnection extends SweepableHandler
         if (!established) {
             listener().counters().handshake(loop.index(), result);
         }
-        // Close the streams in a later task, because this method may have been called while a stream was writing.
+        // This method may be called from inside a stream's write. Close the streams in a later task, after that write
+        // has returned.
         loop.executor().execute(() -> eachStream(H3ClientStream::gone));
         channel.closeFuture().addListener(done -> {
             proved.run();

@@ -348,8 +348,8 @@ final class H3ClientStream extends MultiplexedStream {
                     request(section(fields));
                 } else if (frame instanceof Http3HeadersFrame fields
                         && fields.headers().contains(HttpHeaderNames.CONTENT_LENGTH)) {
-                    // Reject a Content-Length in the trailer. Netty's codec would use it to check the body, and ignore
-                    // the length in the request head.
+                    // Reject a Content-Length in the trailer. Netty's codec would check the body against that value
+                    // instead of the one in the request head, so a body of the wrong length could pass.
                     malformed("a content-length in the trailer");
                 } else if (frame instanceof Http3HeadersFrame fields) {
                     begin();
@@ -364,8 +364,9 @@ final class H3ClientStream extends MultiplexedStream {
 
         @Override
         public void channelReadComplete(ChannelHandlerContext ctx) {
-            // Start the exchange now only if a body is likely to follow. If the client has already ended its side of
-            // the stream, the end-of-input event will start the exchange.
+            // Before forwarding a request, we want to know whether it has a body. If one is expected, start now. If
+            // none is expected, or the client has already finished sending, leave it to the end-of-input event, which
+            // settles the question.
             if (!likelyBodiless && !stream.isInputShutdown()) {
                 begin();
             }

@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class H3StreamInput {
     /**
-     * Allocates small read buffers, since a read usually returns one packet. Large buffers would waste memory, because
-     * Netty's codec retains buffers until it has a complete frame.
+     * Allocates small read buffers. A read usually returns only one packet, and Netty's codec keeps each buffer until
+     * the whole frame has arrived. Large buffers would therefore pile up while mostly empty.
      */
     static final RecvByteBufAllocator READS = new AdaptiveRecvByteBufAllocator(512, 1024, 16 * 1024);
 

@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Sends headers, data and trailers on an HTTP/3 stream. Each write to QUIC produces at least one packet, so this
- * handler combines the frames from Netty's codec into fewer writes. The handler also counts incoming bytes. Runs on the
- * stream's event loop.
+ * handler combines the frames from Netty's codec into fewer writes. Input passes through this handler too, and its
+ * bytes are counted here. Runs on the stream's event loop.
  */
 final class H3StreamOutput extends ChannelDuplexHandler implements ResponseFields.Sink {
     /** The buffer size at which data is passed to QUIC without waiting for a flush. */
@@ -36,8 +36,9 @@ final class H3StreamOutput extends ChannelDuplexHandler implements ResponseField
     private static final int FIRST_BYTES = 1024;
 
     /**
-     * An empty DATA frame (RFC 9114, 7.2.1), which ensures that the end-of-stream flag is never sent without data. The
-     * quiche library may fail to retransmit a lost packet that carries only the flag.
+     * An HTTP/3 DATA frame with no payload (RFC 9114, 7.2.1). Its two header bytes serve as filler, so that QUIC's
+     * end-of-stream flag never travels alone. The quiche library may fail to retransmit a lost packet that carries only
+     * the flag.
      *
      * <p>Remove this workaround when Netty has the fix for quiche issue 2525.
      */

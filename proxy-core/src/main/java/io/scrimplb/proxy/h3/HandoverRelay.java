@@ -89,10 +89,11 @@ final class HandoverRelay {
     }
 
     /**
-     * Opens the loopback socket on which this process receives its remaining datagrams after a handover.
+     * Prepares for a handover by opening a loopback socket. Once the new process owns the public UDP port, it forwards
+     * the datagrams of this process's remaining connections to that socket.
      *
-     * @return the forwarding destinations for the new process: this process and any older processes that are still
-     *     draining. The strings contain no spaces
+     * @return descriptions of the sockets to which the new process must forward: ours, and those of older processes
+     *     that are still draining. The strings contain no spaces
      */
     List<String> open(int tag) {
         if (own == null) {
@@ -136,7 +137,8 @@ final class HandoverRelay {
         if (connected.isSuccess()) {
             Channel channel = connected.channel();
             predecessors.put(tag, new Inbox(tag, secret, port, channel));
-            // Probe the old process, so that its exit is detected before another program reuses its port.
+            // With UDP, we learn that the old process has exited only when a send fails. Send a byte every second, so
+            // that we stop relaying before another program reuses its port.
             Future<?> probes = loop.executor()
                     .scheduleWithFixedDelay(
                             () -> send(channel, Unpooled.buffer(1).writeByte(0)), 0, 1, TimeUnit.SECONDS);

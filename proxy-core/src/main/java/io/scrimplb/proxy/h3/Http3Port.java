@@ -34,8 +34,8 @@ import org.slf4j.LoggerFactory;
  */
 public final class Http3Port implements DatagramService {
     /**
-     * Maximum number of datagrams queued for other event loops. Each has at most {@link QuicSocket#MAX_DATAGRAM_BYTES}
-     * bytes.
+     * Maximum number of datagrams waiting to be passed from the event loop that received them to the loop that handles
+     * their connection. Each has at most {@link QuicSocket#MAX_DATAGRAM_BYTES} bytes.
      */
     static final int MAX_PASSING = 512;
 
@@ -55,8 +55,8 @@ public final class Http3Port implements DatagramService {
         boolean enter(Channel connection, Loop loop);
 
         /**
-         * Applies the per-client connection limit. The address must have been validated, or a spoofed address could use
-         * up another client's quota.
+         * Applies the per-client connection limit. Call this only after the client has proved that it owns its address.
+         * Otherwise an attacker could use up another client's quota by spoofing that client's address.
          */
         boolean admit(Channel connection, InetAddress client, Loop loop);
     }
@@ -71,7 +71,10 @@ public final class Http3Port implements DatagramService {
     private final long memoryCeiling = NativeMemoryGuard.ceilingOfProcess();
     private final AtomicInteger passing = new AtomicInteger();
 
-    /** A reference count: one per open connection, plus one until the port is closed. */
+    /**
+     * The reference count that keeps the sockets open. Each open connection holds one reference. The port itself holds
+     * another, which {@code close} releases.
+     */
     private final AtomicInteger users = new AtomicInteger(1);
 
     private volatile byte[] key = new byte[ConnectionIds.KEY_BYTES];
@@ -109,8 +112,8 @@ public final class Http3Port implements DatagramService {
     }
 
     /**
-     * Returns whether a host must be served over TCP. QUIC does not support TLS passthrough, and Netty cannot request
-     * client certificates per host.
+     * Returns whether a host must be served over TCP because it uses TLS passthrough or client certificates.
+     * Passthrough is not supported over QUIC, and Netty's QUIC cannot request client certificates for only some hosts.
      */
     private boolean needsTcp(String host) {
         Snapshot snapshot = context.snapshot();
@@ -224,8 +227,9 @@ public final class Http3Port implements DatagramService {
     }
 
     /**
-     * Takes over from the old process. Reuses its signing key, so that existing Retry tokens stay valid. Also starts
-     * relaying datagrams to any old processes that are still draining.
+     * Takes over this port from the process being replaced. Adopts that process's signing key, so that the QUIC Retry
+     * tokens it issued stay valid. That process and its predecessors may still have open connections, so this method
+     * also starts relaying their datagrams to them.
      */
     @Override
     public void takeOver(DatagramState before) {

@@ -10,23 +10,27 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * Disconnects clients that make the quiche library use too much native memory. The library buffers every out-of-order
- * stream fragment, and a one-byte fragment costs more than a hundred bytes.
+ * Disconnects clients that make quiche, the QUIC library, use too much native memory. The library buffers every
+ * out-of-order stream fragment, and a one-byte fragment costs more than a hundred bytes.
  *
- * <p>This memory cannot be measured directly, so the guard watches the resident memory of the whole process. If the
- * process grows beyond the JVM's own limits, the guard closes the connections with the most unread data. Runs on one
- * event loop.
+ * <p>The library's memory cannot be measured directly, so the guard watches the resident memory of the whole process.
+ * Anything beyond what the JVM itself may use is attributed to quiche. The guard then closes the connections with the
+ * most data that has been received but not yet read by the proxy. Runs on one event loop.
  */
 final class NativeMemoryGuard {
     /** The worst-case ratio of bytes allocated by quiche to bytes received. */
     static final int AMPLIFICATION = 32;
 
-    /** The guard normally closes a connection only if its unread data exceeds this size. */
+    /**
+     * When connections are closed to free memory, those with at most this much unread data are spared. If memory keeps
+     * growing anyway, the threshold drops to {@code HANDSHAKE_BYTES}.
+     */
     static final int HARMLESS_BYTES = 16 * 1024;
 
     /**
-     * The guard gets stricter once memory exceeds the original limit by this margin. It then closes even connections
-     * with little unread data, because many small amounts add up.
+     * How far the process's memory may exceed the limit computed at startup before the guard gets stricter. Within this
+     * margin, it spares connections with up to {@code HARMLESS_BYTES} of unread data. Beyond it, they may be closed
+     * too, because many small amounts add up.
      */
     static final int SLACK_BYTES = 8 << 20;
 
@@ -111,8 +115,8 @@ final class NativeMemoryGuard {
                 .filter(one -> one.bytes > harmless)
                 .sorted(Comparator.comparingLong(Ranked::bytes).reversed())
                 .toList();
-        // Close connections, starting with the biggest memory user. Try to free twice the excess, because usage may
-        // grow again before the next check.
+        // Close connections, starting with the biggest memory user. Credit each with only half of its estimated memory,
+        // so that we free up to twice the excess. That leaves room for growth before the next check.
         for (int i = 0; i < ranked.size() && excess > 0; i++) {
             excess -= ranked.get(i).bytes * AMPLIFICATION / 2;
             ranked.get(i).connection.evict();

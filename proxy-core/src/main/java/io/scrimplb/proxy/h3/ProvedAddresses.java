@@ -14,8 +14,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class ProvedAddresses {
     /**
-     * The lowest quiche path state in which the client's new address counts as validated. Polling for this state saves
-     * a round trip compared with Netty's validation event.
+     * The QUIC library, quiche, reports its progress in validating a client's new address as a number. From this value
+     * upward, the address counts as validated. We poll that number because Netty's validation event comes one round
+     * trip later.
      */
     private static final long ANSWERED = 2;
 

@@ -68,12 +68,12 @@ final class QuicInternals {
     }
 
     /**
-     * Releases a stream after both directions have ended or been reset. This works around two problems with Netty's
-     * {@code close()}:
+     * Releases a stream after both directions have ended or been reset. Netty's internal flags are first set to say so,
+     * because its {@code close()} would otherwise do two harmful things:
      *
      * <ul>
-     * <li>It sends a FIN after a reset, so a truncated response looks complete.
-     * <li>It keeps the stream in memory until the client ends the stream or the connection.
+     * <li>Send a FIN after a reset, making a truncated response look complete.
+     * <li>Keep the stream in memory until the client ends the stream or the connection.
      * </ul>
      */
     static void forget(QuicStreamChannel stream) {

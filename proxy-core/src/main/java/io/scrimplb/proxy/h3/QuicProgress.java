@@ -28,7 +28,10 @@ final class QuicProgress {
     /** How long a closing connection waits for a silent client. */
     private static final long GONE_NANOS = TimeUnit.SECONDS.toNanos(3);
 
-    /** Cap on the measured round-trip time, which a client can inflate at will. */
+    /**
+     * Upper limit on the round-trip time used to compute timeouts. Without it, a client could extend its timeouts by
+     * acknowledging packets late.
+     */
     private static final long MAX_ROUND_TRIP_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     private long packetsIn;
@@ -127,8 +130,9 @@ final class QuicProgress {
     }
 
     /**
-     * Guesses whether the client has acknowledged all data. This is likely if the client responded after our last
-     * packet, and the time for a retransmission has passed.
+     * Guesses whether the client has acknowledged all data, which quiche does not report. We assume so if we have heard
+     * from the client since our last packet, and quiche has been quiet for so long that it would have retransmitted
+     * anything unacknowledged.
      */
     private boolean isAcknowledged(long nowNanos) {
         return quietNanos(nowNanos) > reactionNanos() && heardNanos - sentNanos >= 0;

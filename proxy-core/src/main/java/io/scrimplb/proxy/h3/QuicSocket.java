@@ -58,11 +58,12 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
     static final double MAX_UTILIZATION = 0.5;
 
     /**
-     * A connection can always buffer at least this amount of unread data. The initial flow-control window is twice as
-     * large, because the quiche library extends a window only after half of it has been read.
+     * How much unread data a client can always send on a connection before flow control stops it. The quiche library
+     * renews a flow-control window only after half of it has been read, so guaranteeing this amount takes a connection
+     * window twice as large.
      *
-     * <p>The value is much larger than a stream's initial window, so that one stalled upload cannot block the other
-     * requests. The margin is needed because quiche may enlarge stream windows for distant clients.
+     * <p>All streams share that window, and one stalled upload must not be able to fill it. The value is therefore far
+     * above a stream's initial window, which quiche may enlarge for distant clients.
      */
     static final int ASSURED_WINDOW_BYTES = 1024 * 1024;
 
@@ -93,11 +94,12 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
     private final AmplificationLimit amplification = new AmplificationLimit();
 
     /**
-     * The original source address of each unvalidated handshake, keyed by the connection ID that the client chose.
+     * The source address from which each handshake began, for clients that have not yet proved that they own that
+     * address. Keyed by the connection ID that the client chose.
      *
-     * <p>Datagrams from any other address must be dropped. Netty replies to the source of the latest datagram, so an
-     * attacker could start a handshake from a spoofed address and finish it from the real address. That would bypass an
-     * {@code allow} filter.
+     * <p>Later datagrams of the handshake are dropped if they come from a different address. Netty replies to the
+     * source of the latest datagram, so an attacker could otherwise begin from a spoofed address and finish from the
+     * real one. The connection would be attributed to the spoofed address, which would bypass an {@code allow} filter.
      */
     private final Map<ByteBuffer, InetAddress> unproved = new HashMap<>();
 
@@ -281,9 +283,9 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
         if (resources.exchanges().context().bans().contains(sender)) {
             return DropReason.REFUSED;
         }
-        // Drop packets from new clients while we cannot accept connections. A packet with one of our own connection IDs
-        // is exempt, because its handshake has already begun. The limits are checked again when the connection is set
-        // up.
+        // While we cannot accept connections, drop packets that would start a handshake. A packet with a connection ID
+        // that we issued continues a handshake, so let it through. The limits are checked again when its connection is
+        // set up.
         return own || (!port.drains() && hasRoom(loop) && port.tls().first() != null) ? null : DropReason.LIMIT;
     }
 

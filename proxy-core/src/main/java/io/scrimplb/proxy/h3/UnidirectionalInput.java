@@ -5,10 +5,11 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 
 /**
- * Discards all but the first bytes of a client's unidirectional stream. The first bytes contain the stream type and
- * settings. We need nothing else, because server push and the QPACK dynamic table are disabled.
+ * Passes on only the first {@code MAX_BYTES} of an HTTP/3 client's unidirectional stream. This bounds memory use, since
+ * Netty's decoders buffer input without limit after an error.
  *
- * <p>Without this handler, Netty's decoders would buffer unlimited input after an error.
+ * <p>Discarding the rest is safe. We need only the stream type and the settings, which come first, because server push
+ * and the QPACK dynamic table are disabled.
  */
 final class UnidirectionalInput extends ChannelInboundHandlerAdapter {
     static final int MAX_BYTES = 512;

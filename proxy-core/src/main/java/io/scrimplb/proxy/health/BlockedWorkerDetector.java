@@ -7,28 +7,28 @@ import org.jspecify.annotations.Nullable;
  * HTTPServer}, accept a new connection only after the previous one has closed.
  *
  * <p>As a test, the proxy closes an idle connection while a new connection is waiting for its first response. If the
- * response then arrives, the idle connection was probably blocking a worker.
+ * response then arrives, the test is positive. One positive test may be a coincidence, but each further one turns
+ * keep-alive off for a growing number of responses.
  *
- * <p>The test is conclusive if the response follows the close within the endpoint's normal response time, and no other
- * request was slow in the meantime. From then on, an idle connection is closed as soon as a request needs another
- * connection. This prevents further stalls, but still lets consecutive requests share a connection.
+ * <p>A positive test is also conclusive if the response follows the close within the endpoint's normal response time,
+ * and no other request was slow in the meantime. The endpoint is then assumed to have a single worker, so its idle
+ * connection is closed as soon as a request needs another connection.
  *
- * <p>Keep-alive stays on after the first positive test, because it may be a coincidence. Each further one turns keep-alive off
- * temporarily, for a growing number of responses. If the endpoint ever proves that it can serve several connections at
- * once, keep-alive stays on permanently.
+ * <p>If the endpoint ever proves that it can serve several connections at once, keep-alive stays on permanently.
  *
  * <p>This class is thread-safe and takes no locks; its counts are approximate. Times are {@link System#nanoTime()}
  * values.
  */
 public final class BlockedWorkerDetector {
     /**
-     * If a new connection gets no response for this long, the endpoint's workers may be blocked by idle connections.
+     * How long a new connection may wait for a response before we suspect that no worker is free. Some servers dedicate
+     * a worker to each open connection, even an idle one.
      */
     public static final long WAIT_NANOS = 150_000_000L;
 
     /**
-     * How long to keep closing idle connections after a late response is reported. This gives every event loop time to
-     * react.
+     * When a new connection is reported to be waiting for a response, idle connections may be closed to free a worker
+     * for it. The report stays valid this long, so that every event loop has time to check its own idle connections.
      */
     private static final long REPORT_NANOS = 300_000_000L;
 
@@ -39,12 +39,13 @@ public final class BlockedWorkerDetector {
     private static final long ACCEPT_NANOS = 15_000_000L;
 
     /**
-     * A request is assumed to be queued for a worker after waiting this long, unless a later request has been answered.
+     * If a request has waited this long, and the endpoint has not answered any later request either, all of the
+     * endpoint's workers are assumed to be busy.
      */
     private static final long QUEUED_NANOS = 2_000_000_000L;
 
-    // Keep-alive is suspended whenever an idle connection seems to have blocked the endpoint. Successive suspensions
-    // last for 0, 16, 256 and finally 4,096 responses.
+    // If idle connections repeatedly seem to block the endpoint, keep-alive is turned off for a number of responses,
+    // called the penalty. There is no penalty the first time. After that, it grows from 16 to 256 and finally to 4,096.
     private static final int PENALTY_FACTOR = 16;
     private static final int MAX_PENALTY = 4096;
 
@@ -55,8 +56,8 @@ public final class BlockedWorkerDetector {
     private enum Relief {
         NONE,
         /**
-         * A response is late, but no idle connection has been closed yet. If the response arrives in this state, idle
-         * connections did not cause the delay.
+         * A response is late, but we have deliberately kept an idle connection open for now. If the response arrives
+         * anyway, that connection was not blocking it.
          */
         POSTPONED,
         /** An idle connection has been closed in an attempt to free one of the endpoint's workers. */
@@ -70,10 +71,13 @@ public final class BlockedWorkerDetector {
     private volatile long newConnectionServedNanos;
     private volatile long allBusyNanos;
 
-    /** The latest send time of any request that has been answered. Accurate to within {@link #WAIT_NANOS}. */
+    /** When the newest of the answered requests was sent. Accurate to within {@link #WAIT_NANOS}. */
     private volatile long answeredRequestNanos = System.nanoTime();
 
-    /** The time of the last slow response or unsuccessful test. Both suggest that the endpoint is simply slow. */
+    /**
+     * When the endpoint last appeared to be slow, as opposed to blocked by an idle connection. The evidence is either a
+     * slow response, or a response that still did not arrive after an idle connection was closed.
+     */
     private volatile long slownessSeenNanos;
 
     /** The response time of the last request that was not slow. */
@@ -95,8 +99,9 @@ public final class BlockedWorkerDetector {
     /**
      * Records that a health check has timed out.
      *
-     * <p>The endpoint's workers may be tied up by idle keep-alive connections. If that seems possible, keep-alive is
-     * disabled for the maximum period right away, before further timeouts mark the endpoint unhealthy.
+     * <p>The endpoint may be healthy but unable to answer, because our idle keep-alive connections occupy all of its
+     * workers. If that seems possible, keep-alive is suspended for the next {@code MAX_PENALTY} responses, so that
+     * further timeouts do not mark the endpoint unhealthy.
      */
     public void checkTimedOut(long nowNanos) {
         checkTimedOut = true;
@@ -159,8 +164,8 @@ public final class BlockedWorkerDetector {
     }
 
     /**
-     * Records a complete response on a reused connection. If the endpoint has served a new connection in the meantime,
-     * it can evidently handle several connections at once.
+     * Records a complete response on a reused connection. If the endpoint has answered on a new connection since the
+     * previous response on this one, then keeping a connection open evidently does not block other connections.
      *
      * @param previousResponseNanos the time of the previous response on the reused connection
      */
@@ -198,13 +203,14 @@ public final class BlockedWorkerDetector {
     }
 
     /**
-     * Returns whether the caller must close a connection after the response, to avoid tying up one of the endpoint's
-     * workers.
+     * Returns whether the caller must close a connection after the response, because keeping it open might tie up one
+     * of the endpoint's workers.
      *
-     * <p>Whenever a blocked worker is detected, keep-alive is disabled for a penalty period, which grows each time.
-     * This method lets the penalty decay, so that occasional false alarms do not add up.
+     * <p>Each time an idle connection seems to block a worker, keep-alive is suspended for longer than the time before.
+     * So that occasional false alarms do not add up, calls made between suspensions gradually shorten the next
+     * suspension, provided that {@code alone} is true.
      *
-     * @param alone whether this is the endpoint's only active request. If not, the penalty does not decay
+     * @param alone whether this is the endpoint's only active request
      */
     public boolean shouldCloseAfterResponse(boolean alone, long nowNanos) {
         if (concurrent) {
@@ -216,7 +222,8 @@ public final class BlockedWorkerDetector {
             return true;
         }
         if (!alone && hasSingleWorker(nowNanos)) {
-            // Requests are competing for the worker, so the next few connections are not worth keeping either.
+            // Several requests need the endpoint's only worker, which an idle connection would block. Turn keep-alive
+            // off for this response and the next few.
             remainingCloses = PENALTY_FACTOR;
             return true;
         }
@@ -228,22 +235,32 @@ public final class BlockedWorkerDetector {
         if (alone && penalty > 0) {
             nextPenalty = penalty - 1;
         }
-        // Check now whether to close the connection. A busy client may reuse it so quickly that the periodic check of
-        // the pool never finds it idle.
+        // The connection is about to become idle, so apply the test for idle connections now. The pool applies it only
+        // periodically, and may never catch a connection that a busy client keeps reusing.
         return shouldCloseIdle(nowNanos);
     }
 
-    /** Returns whether a recent test was conclusive and has not been disproved. */
+    /**
+     * Returns whether the endpoint appears to serve only one connection at a time. This is assumed if closing an idle
+     * connection has recently and clearly unblocked the endpoint, and it has never been seen to serve two connections
+     * at once.
+     */
     public boolean hasSingleWorker(long nowNanos) {
         return !concurrent && conclusiveNanos != 0 && nowNanos - conclusiveNanos < SUSPICION_NANOS;
     }
 
-    /** Sets the task that closes the connection which occupies the single worker. Any event loop may run the task. */
+    /**
+     * Sets the task that {@code freeSingleWorker} runs to close the endpoint's idle connection. Any event loop may run
+     * the task.
+     */
     public void setIdleCloser(Runnable closer) {
         idleCloser = closer;
     }
 
-    /** Frees the single worker for a new connection. Does nothing for other endpoints. */
+    /**
+     * If the endpoint appears to have only one worker, closes its idle connection so that the worker can accept a new
+     * connection.
+     */
     public void freeSingleWorker(long nowNanos) {
         Runnable closer = idleCloser;
         if (closer != null && hasSingleWorker(nowNanos)) {

@@ -6,8 +6,9 @@ package io.scrimplb.proxy.health;
  */
 public final class ConnectAttemptDelay {
     /**
-     * Minimum delay before another endpoint is tried. Connecting within a continent takes only about 50 ms. The event
-     * loop's coarse timer can add up to 250 ms to the delay.
+     * Minimum time to wait for a connection before trying another endpoint in parallel. It is well above the 50 ms or
+     * so needed to connect within a continent. The actual wait can be up to 250 ms longer, because the event loop's
+     * timer is coarse.
      */
     static final long LEAST_NANOS = 150_000_000L;
 

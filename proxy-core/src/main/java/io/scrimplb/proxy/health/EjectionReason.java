@@ -31,8 +31,8 @@ public enum EjectionReason {
     }
 
     /**
-     * Returns whether the reason is a connection failure. The other reasons are heuristics based on responses, and may
-     * be wrong.
+     * Returns whether the endpoint was ejected because connecting to it failed. That is firm evidence of a fault,
+     * whereas the other reasons are inferred from responses and can affect a healthy endpoint.
      */
     public boolean unreachable() {
         return this == UNREACHABLE || this == HANDSHAKE;

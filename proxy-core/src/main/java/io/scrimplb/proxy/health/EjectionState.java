@@ -15,8 +15,8 @@ public final class EjectionState {
     static final int RELAPSE_RESTS = 2;
 
     /**
-     * The time allowed for an application to restart. When an endpoint starts refusing connections, requests wait for
-     * it during this period. Afterwards, they fail immediately.
+     * How long an endpoint that starts refusing connections is assumed to be restarting. During this period, requests
+     * may wait for it to come back instead of failing immediately.
      */
     static final long RESTART_NANOS = 30_000_000_000L;
 
@@ -27,8 +27,8 @@ public final class EjectionState {
     static final long LOST_PACKET_NANOS = 1_500_000_000L;
 
     /**
-     * How long an ejected, unresponsive endpoint is assumed to be merely busy. Ejection happens after about 10 s of
-     * silence, so the total matches the usual response timeout of 60 s.
+     * An endpoint is ejected after about 10 s without a response, but it may only be busy. It counts as dead once it
+     * has stayed ejected for this long. Together, the two periods match the usual response timeout of 60 s.
      */
     static final long BUSY_NANOS = 50_000_000_000L;
 
@@ -42,7 +42,10 @@ public final class EjectionState {
     /** Whether the last connection attempt was refused, meaning that the host is up but the application is not. */
     private volatile boolean refused;
 
-    /** When the endpoint's host last acknowledged a pending request, or 0 if it never has. */
+    /**
+     * When the endpoint's host last showed, at the TCP level, that it was alive while a request was waiting for a
+     * response. 0 if it never has.
+     */
     private volatile long busyNanos;
 
     /** Whether the endpoint has ever accepted a connection. */
@@ -81,8 +84,8 @@ public final class EjectionState {
     }
 
     /**
-     * Returns whether the endpoint is ejected for missing responses or error responses. Connection failures do not
-     * count.
+     * Returns whether the endpoint is ejected even though it accepts connections, because it does not respond or
+     * responds with errors.
      */
     boolean isJudged() {
         Ejection now = current.get();
@@ -107,8 +110,8 @@ public final class EjectionState {
     }
 
     /**
-     * Returns whether the endpoint was recently found to be busy rather than dead. When connecting to a busy endpoint,
-     * a timeout only means that the listen backlog is full.
+     * Returns whether the endpoint's host has recently shown signs of life at the TCP level while a request was
+     * waiting. If so, a connect timeout suggests a full listen backlog rather than a dead endpoint.
      */
     public boolean isBusy(long nowNanos) {
         long seen = busyNanos;
@@ -129,8 +132,8 @@ public final class EjectionState {
         refused = outcome == Outcome.REFUSED;
         Ejection before = current.get();
         if (refused && before != null && !before.reason().unreachable()) {
-            // The endpoint was ejected for a lesser fault, and now refuses connections altogether. Change the reason to
-            // UNREACHABLE.
+            // The endpoint is already ejected for bad or missing responses, but now it refuses connections as well.
+            // Replace the reason with UNREACHABLE.
             return current.compareAndSet(before, begin(EjectionReason.UNREACHABLE, nowNanos));
         }
         return switch (outcome) {
@@ -166,10 +169,10 @@ public final class EjectionState {
     }
 
     /**
-     * Claims the next background probe if it is due. The caller must then run the probe and report its result.
+     * Returns whether the caller should now probe this ejected endpoint and report the result. Each time a probe is
+     * due, only one caller gets true.
      *
-     * @param hurry whether requests are waiting for the endpoint
-     * @return true if the caller should probe; true is returned only once per probe
+     * @param hurry whether requests are waiting for the endpoint, which can make the probe due sooner
      */
     public boolean beginTrial(long nowNanos, boolean hurry) {
         Ejection before = current.get();
@@ -200,8 +203,8 @@ public final class EjectionState {
     }
 
     /**
-     * Records a response from the endpoint. This restores the endpoint if it was ejected for not responding, or for
-     * being too busy to accept connections.
+     * Records a response from the endpoint, and ends its ejection if the response shows that the reason no longer
+     * applies. That is the case if it was ejected for not responding, or for being too busy to accept connections.
      */
     public void answered(long nowNanos) {
         Ejection before = current.get();

@@ -71,8 +71,8 @@ public final class EndpointHealth {
     }
 
     /**
-     * Stops holding requests for this endpoint while it is paused or asleep. Call this when the endpoint's backend
-     * stops reporting, since only that backend could resume the endpoint.
+     * Stops requests from waiting for this endpoint. Normally, requests for a paused or sleeping endpoint wait until
+     * its backend resumes it. Call this when that backend stops reporting, because they would then wait in vain.
      */
     public void abandonHolds() {
         update(before -> before.withHoldsAbandoned(Instant.now()));
@@ -166,8 +166,9 @@ public final class EndpointHealth {
     }
 
     /**
-     * Returns true if the endpoint is asleep and the caller should send a wake-up request. To avoid duplicates, further
-     * calls return false until the endpoint's state is next reported or configured.
+     * Returns whether the caller should ask for this endpoint to be woken up. While the endpoint sleeps, only the first
+     * caller gets true, which avoids duplicate wake-up requests. Each call to {@code report} or {@code configure}
+     * allows a new request.
      */
     public boolean askToWake() {
         return hold() == Hold.SLEEPING && wakeUpAsked.compareAndSet(false, true);
@@ -232,8 +233,8 @@ public final class EndpointHealth {
     }
 
     /**
-     * Returns the reasons why requests currently avoid the endpoint, each with its start time. For a healthy endpoint,
-     * the only possible reason is that its version is on standby.
+     * Returns the reasons why the proxy currently avoids this endpoint, each with its start time. Not every reason is a
+     * fault: a healthy endpoint is also avoided while its version is on standby.
      */
     public Map<EndpointFact, Instant> facts() {
         Map<EndpointFact, Instant> facts = state.copyFacts();

@@ -5,15 +5,16 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Counts an endpoint's error responses within a time window. A client could provoke errors on purpose, so at most two
- * errors are counted per client. Thread-safe and lock-free, but an error may be missed at the end of a window.
+ * Counts an endpoint's error responses within a time window. At most two errors are counted per client, so that one
+ * client cannot make the endpoint look faulty by provoking errors. Thread-safe. No locks are used, so an error that is
+ * recorded just as a new window starts may be lost.
  */
 public final class ErrorWindow {
     static final long WINDOW_NANOS = 10_000_000_000L;
 
     /**
-     * Minimum number of errors before an endpoint is tested for being an outlier. Each client contributes at most two
-     * errors, so reaching the minimum takes three clients.
+     * Minimum number of errors before an endpoint's error rate is compared with that of the other endpoints. Only two
+     * errors per client are counted, so at least three clients must have seen errors.
      */
     static final int LEAST = 5;
 
@@ -82,23 +83,25 @@ public final class ErrorWindow {
     }
 
     /**
-     * Returns the error rate in the current window, from 0 to 1. At most two errors per client are counted, so a single
-     * client cannot inflate the rate.
+     * Returns the error rate in the current time window, from 0 to 1. At most two errors per client are counted, so a
+     * single client cannot inflate the rate.
      *
-     * @param responses the endpoint's total number of responses so far
+     * @param responses the endpoint's lifetime response count, from which this method derives the count for the window
      */
     double countedShare(long responses, long nowNanos) {
         return isCurrent(nowNanos) ? (double) counted() / Math.max(1, responses - responsesBefore) : 0;
     }
 
-    /** Returns the number of errors in the latest window, even if that window has just ended. */
+    /**
+     * Returns the number of errors in the latest window, or 0 if that window began more than two window lengths ago.
+     */
     long all(long nowNanos) {
         return isRecent(nowNanos) ? all.get() : 0;
     }
 
     /**
-     * Returns the number of responses since the window began. If there is no recent window, returns the argument
-     * unchanged.
+     * Returns the number of responses since the latest time window began. Only an error starts a window, so there may
+     * be no recent one. The lifetime count is returned in that case.
      *
      * @param responses the endpoint's lifetime response count
      */

@@ -5,20 +5,20 @@ import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 
 /**
- * Evaluates an endpoint's health check results and decides when the next check is due. After a call to {@link
- * #restart}, a single response is enough to decide whether the endpoint is healthy. This class does no I/O and reads no
- * clock. Not thread-safe.
+ * Evaluates an endpoint's health check results and decides when the next check is due. It normally takes a configured
+ * number of consecutive results to declare the endpoint healthy or unhealthy. After {@link #restart}, the first
+ * response decides. This class does no I/O and reads no clock. Not thread-safe.
  */
 public final class HealthCheckState {
     /**
-     * Maximum delay before a change in an endpoint's health is double-checked. This overrides a longer configured
-     * interval.
+     * Maximum delay until the next check when a result suggests that the endpoint's health has changed. It applies even
+     * if the configured interval is longer, so that the change is confirmed quickly.
      */
     static final long CONFIRM_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /**
-     * Minimum interval between our own checks of a healthy endpoint when a peer does the regular checks. Our checks are
-     * a backup in case that peer fails.
+     * When another load balancer is responsible for checking a healthy endpoint, we still check it occasionally in case
+     * that load balancer fails. This is the minimum interval between those backup checks.
      */
     static final long SPOT_CHECK_NANOS = TimeUnit.SECONDS.toNanos(60);
 
@@ -49,8 +49,9 @@ public final class HealthCheckState {
     /**
      * Creates the state for one endpoint.
      *
-     * @param local whether the endpoint is on this host. If so, failures are ignored until a check has passed, because
-     *     some hosts cannot reach their own external address
+     * @param local whether the endpoint is on this host. Some hosts cannot connect to their own external address, so
+     *     every check could fail although the endpoint works. A local endpoint's failures therefore count only after it
+     *     has passed at least one check
      */
     public HealthCheckState(RandomGenerator random, boolean local) {
         this.random = random;
@@ -85,8 +86,9 @@ public final class HealthCheckState {
             return false;
         }
         contradictions++;
-        // One result is enough if the connection was refused, or if there is no verdict yet. A timeout never gets this
-        // shortcut, because the check may have been stuck behind a slow request.
+        // Changing the verdict normally takes several consecutive results, but a single refused connection is enough.
+        // If there is no verdict yet, any single result other than a timeout is enough. A timeout is inconclusive,
+        // because the check may have been stuck behind a slow request.
         boolean certain = outcome == Outcome.REFUSED || (undecided && outcome != Outcome.TIMEOUT);
         if (!certain && contradictions < (healthy ? spec.down() : spec.up())) {
             return false;

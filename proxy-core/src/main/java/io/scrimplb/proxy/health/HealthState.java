@@ -31,16 +31,19 @@ public final class HealthState {
         static final Configured DEFAULT = new Configured(false, false, AdminState.ENABLED, false, false, true);
     }
 
-    /** The endpoint's latest status report from its backend. Reports take effect immediately, without a new spec. */
+    /**
+     * The endpoint's status as last reported by its backend. A report takes effect as soon as it arrives, without
+     * waiting for the proxy to be reconfigured.
+     */
     public record Reported(boolean leaving, boolean draining, boolean ready, Hold hold) {
         static final Reported DEFAULT = new Reported(false, false, true, Hold.NONE);
     }
 
     /**
-     * The results of this proxy's health checks.
+     * The results of this proxy's health checks of an endpoint.
      *
-     * @param dueNanos when the first check became due, or null if it is no longer pending
-     * @param lateNanos when the checks started timing out, or null if the latest check did not time out
+     * @param dueNanos when the endpoint began waiting for its first check result, or null if it is not waiting for one
+     * @param lateNanos when the current run of timed-out checks began, or null if the latest check did not time out
      */
     private record Check(
             @Nullable FailedCheck failure,
@@ -99,7 +102,8 @@ public final class HealthState {
             case UNHEALTHY -> !isReady() || failedCheck().isPresent();
             case UNCHECKED -> check.dueNanos() != null && !isHeld();
             case WAITING -> configured.waiting();
-            // Ejections result from failed requests. They are tracked by EjectionState, not by this class.
+            // This class never sets EJECTED. EjectionState tracks whether failed requests have taken an endpoint out of
+            // use.
             case EJECTED -> false;
         };
     }
@@ -132,8 +136,9 @@ public final class HealthState {
     }
 
     /**
-     * Returns the next state, clearing its health check results after a pause or resume. A resumed endpoint counts as
-     * healthy at once, because its backend has already checked it.
+     * Returns {@code next}, with the health check results cleared if this transition pauses or resumes the endpoint. A
+     * resumed endpoint therefore counts as healthy at once. That is safe because its backend checks it before resuming
+     * it.
      */
     private HealthState afterHold(HealthState next, Instant now) {
         return next.isHeld() == isHeld() ? next : next.with(Check.PASSED, now);
@@ -164,16 +169,19 @@ public final class HealthState {
 
     // ---- Results
 
-    /** Returns how suitable the endpoint is for new requests. The result ignores ejection after failed requests. */
+    /**
+     * Returns how suitable the endpoint is for new requests. An endpoint can also be taken out of use because client
+     * requests to it have failed. That is tracked elsewhere and is not reflected in the result.
+     */
     Standing standing() {
         return standing;
     }
 
     /**
-     * Returns whether the application is still running.
+     * Classifies the application at this endpoint as running, leaving, stopped or down.
      *
-     * @param dead whether requests get no responses at all
-     * @param checkedHere whether this proxy runs health checks for the endpoint
+     * @param dead true if the caller has found that requests to the endpoint go unanswered
+     * @param checkedHere whether this proxy runs its own health checks for the endpoint
      */
     Liveness liveness(boolean dead, boolean checkedHere, long nowNanos) {
         if (standing == Standing.FIT && !dead) {
@@ -190,11 +198,12 @@ public final class HealthState {
     }
 
     /**
-     * Returns whether an unhealthy endpoint may just be busy. This is assumed in two cases:
+     * Returns whether an endpoint that is marked unhealthy might be overloaded rather than down. Both this proxy and
+     * the endpoint's backend run health checks, and overload makes them time out. It is assumed if:
      *
      * <ul>
-     * <li>Our health checks have only recently begun to time out.
-     * <li>Only the backend's own check is failing, which could also be due to a timeout.
+     * <li>this proxy's checks are timing out, but have not been for long, or
+     * <li>this proxy's checks pass and only the backend reports a failure, which might be a timeout.
      * </ul>
      */
     private boolean mayBeBusy(long nowNanos) {

@@ -3,9 +3,9 @@ package io.scrimplb.proxy.health;
 /**
  * Whether the application at an endpoint is still running.
  *
- * <p>When an application is down, the proxy moves its sticky sessions and may switch to another version. Both steps are
- * disruptive, so they require strong evidence. Weaker evidence only steers new requests away from the endpoint; see
- * {@link Standing}.
+ * <p>An application is declared down only on strong evidence, because the consequences are disruptive: the proxy moves
+ * sticky sessions to other endpoints, and may switch to another version of the application. Whether an endpoint gets
+ * new requests is decided separately and on weaker evidence; see {@link Standing}.
  */
 public enum Liveness {
     /**
@@ -14,8 +14,8 @@ public enum Liveness {
      */
     RUNNING,
     /**
-     * The endpoint's backend is leaving the cluster, so sticky sessions move elsewhere. The application does not count
-     * as down, because only the Scrimp backend process may be restarting.
+     * The Scrimp backend process that announced the endpoint is leaving the cluster, so sticky sessions move elsewhere.
+     * The application does not count as down, because it may keep running while that process restarts.
      */
     LEAVING,
     /** The application seems to be down, although a network fault could also be the cause. */

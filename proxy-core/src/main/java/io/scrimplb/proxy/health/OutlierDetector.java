@@ -44,10 +44,11 @@ public final class OutlierDetector {
     }
 
     /**
-     * Returns whether one more endpoint may be ejected for bad or missing responses.
+     * Returns whether one more endpoint can be ejected for bad or missing responses without exceeding {@code
+     * maxPercent}.
      *
-     * <p>The percentage ignores endpoints that are down for other reasons. Otherwise, the last working endpoint could
-     * be ejected.
+     * <p>Endpoints that are down for other reasons do not count toward the total. If they did, the limit could allow
+     * the last working endpoint to be ejected.
      *
      * @param one the endpoint to eject
      * @param all all endpoints of the upstream, including the endpoint to eject

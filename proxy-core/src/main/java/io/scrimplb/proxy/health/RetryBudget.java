@@ -3,11 +3,12 @@ package io.scrimplb.proxy.health;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Limits an application's retries so that they do not worsen an overload. Every five requests earn one retry, as in
- * Finagle and Linkerd. A fixed allowance is added, so that quiet applications can retry too. A retry after a failed
- * connection attempt is free, because the application received nothing.
+ * Limits how often the proxy retries an application's requests, so that retries do not worsen an overload. In each
+ * 10-second window, the budget is one retry for every five requests, plus a fixed allowance for applications with
+ * little traffic. A retry after a failed connection attempt does not count, because that attempt put no load on the
+ * application.
  *
- * <p>Thread-safe and lock-free. A race at the end of a counting window may allow a few extra retries.
+ * <p>Thread-safe and lock-free. A race at the end of a window may allow a few extra retries.
  */
 public final class RetryBudget {
     static final long WINDOW_NANOS = 10_000_000_000L;

@@ -6,13 +6,17 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * Detects a stalled endpoint: one that has pending requests but sends no responses. A stalled endpoint is avoided where
  * possible, and is probed in the background after a short delay.
  *
- * <p>A single slow request can cause a false alarm. If the probe succeeds, stall detection is suspended for a while.
- * Each further false alarm lengthens the suspension.
+ * <p>An endpoint that is working on one slow request also looks stalled, but it will answer the probe. Such a false
+ * alarm is likely to recur, so detection is then suspended for a while. Each further false alarm lengthens the
+ * suspension.
  *
  * <p>Thread-safe and lock-free. Times are {@link System#nanoTime()} values.
  */
 public final class StallDetector {
-    /** Minimum wait that counts as a stall. Most garbage collection pauses are shorter. */
+    /**
+     * A request must have waited at least this long before its endpoint counts as stalled. This keeps most garbage
+     * collection pauses from being mistaken for stalls.
+     */
     static final long LEAST_WAIT_NANOS = 100_000_000L;
 
     /** Minimum wait that counts as a stall, as a multiple of the endpoint's typical response time. */
@@ -74,7 +78,10 @@ public final class StallDetector {
         sinceNanos = 0;
     }
 
-    /** Records a successful probe, which shows that the endpoint's requests are merely slow. */
+    /**
+     * Records that an endpoint that seemed stalled has answered a probe, so it was merely slow. Clears the stall and
+     * suspends stall detection for a while.
+     */
     public void works(long nowNanos) {
         trustNanos = Math.min(MAX_TRUST_NANOS, Math.max(FIRST_TRUST_NANOS, 2 * trustNanos));
         trustedUntilNanos = nowNanos + trustNanos;

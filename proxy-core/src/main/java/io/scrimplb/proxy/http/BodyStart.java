@@ -14,8 +14,8 @@ public enum BodyStart {
     UNKNOWN,
 
     /**
-     * The body is absent or cannot be mistaken for a request. Chunked bodies are harmless, because they begin with a
-     * number.
+     * The body is absent, or an endpoint cannot mistake it for the start of another request. This includes every
+     * chunked body, since it begins with a chunk size rather than a method name.
      */
     HARMLESS,
 
@@ -51,8 +51,8 @@ public enum BodyStart {
     }
 
     /**
-     * Returns whether a character is whitespace. Like Python's request parser, this includes the non-ASCII spaces of
-     * ISO 8859-1.
+     * Returns whether an endpoint's request parser might treat a character as whitespace. This includes 0x85 and 0xA0,
+     * because Python's parser does so.
      */
     private static boolean isBlank(int c) {
         return Character.isWhitespace(c) || c == 0x85 || c == 0xa0;

@@ -21,8 +21,8 @@ public final class ChunkedBody {
     private static final int MAX_EXTENSION_BYTES = 256;
 
     /**
-     * The total size of a body's chunk extensions may exceed the size of its data by at most this amount. Extensions
-     * need their own limit because the body size limit ignores them (CVE-2023-39326).
+     * Limits chunk extensions, which do not count toward the body size limit (CVE-2023-39326). A body may contain one
+     * byte of extensions for each byte of data, plus this many bytes.
      */
     private static final int MAX_EXTENSION_EXCESS_BYTES = 16 * 1024;
 
@@ -68,8 +68,8 @@ public final class ChunkedBody {
     private @Nullable ByteArrayOutputStream trailers;
     private byte[] allowedTrailers = TrailerFields.NONE;
 
-    // take() normally returns a slice of its input, from runStart to runEnd. If the output is not contiguous, it is
-    // assembled in "copy" instead.
+    // runStart and runEnd delimit the input bytes that take() will return as a slice. If bytes in the middle must be
+    // dropped, a slice will not do, so the result is assembled in "copy".
     private int runStart;
     private int runEnd;
     private @Nullable ByteBuf copy;
@@ -292,8 +292,8 @@ public final class ChunkedBody {
             trailers = section;
         }
         if (b == '\n' && state != State.TRAILER_LF) {
-            // Reject a bare LF right away. A sender that omits the CR may never send the empty CRLF line that ends the
-            // trailers.
+            // Reject a bare LF now instead of at the end of the trailers. The end is marked by CRLF, so with a sender
+            // that omits CRs we could wait for it forever.
             throw BAD_TRAILER_LINE;
         }
         if (section.size() == TrailerFields.MAX_BYTES) {

@@ -81,8 +81,8 @@ public final class HeaderEdits {
     }
 
     /**
-     * Reserves the given cookie name prefixes for the proxy. Applications and later header edits can no longer set
-     * cookies with these prefixes. See {@link #dropReserved}.
+     * Reserves cookie name prefixes for the proxy's own cookies. A cookie with such a prefix is dropped if it is set by
+     * the application, or by a header edit added after this call. See {@link #dropReserved}.
      */
     public void reserveCookies(List<String> beginnings) {
         reservedCookies = beginnings;

@@ -170,7 +170,8 @@ public final class HeaderField {
 
     /** Classifies the header name at {@code offset}, ignoring case, and returns one of this class's constants. */
     public static int kind(byte[] b, int offset, int length) {
-        // Every known name starts with a letter, so comparing the first byte rules out most candidates.
+        // Compare the first byte before the whole name, to rule out most candidates cheaply. Setting bit 0x20 converts
+        // a letter to lower case, and every known name starts with a letter.
         int first = length == 0 ? 0 : b[offset] | 0x20;
         if (length < NAMES.length) {
             for (Name name : NAMES[length]) {
@@ -283,8 +284,9 @@ public final class HeaderField {
     }
 
     /**
-     * Returns whether a {@code WWW-Authenticate} value offers NTLM or Negotiate. The value may list several schemes, so
-     * a substring search is used. At worst, a false match reserves an endpoint connection for a single client.
+     * Returns whether a {@code WWW-Authenticate} value offers NTLM or Negotiate. These schemes authenticate a whole
+     * connection, which must then be reserved for one client. The value may list several schemes, so a substring search
+     * is used. A false match merely reserves a connection needlessly.
      */
     static boolean offersConnectionLogin(byte[] b, int start, int end) {
         return Ascii.contains(b, start, end, NTLM) || Ascii.contains(b, start, end, NEGOTIATE);

@@ -189,7 +189,8 @@ public final class HeaderLines {
             keepAlive = true;
         } else if (Ascii.equals(bytes, from, to, "close")) {
             close = true;
-            // The Connection header lists the names of headers to drop. Even "close" counts as such a name.
+            // Every token in the Connection header also names a header that must not be forwarded. So "Connection:
+            // close" means that any header called "Close" must be dropped.
             namesFields = true;
         } else {
             close |= Ascii.listHas(bytes, from, to, "close");

@@ -22,9 +22,9 @@ public final class IdentityHeaders {
         CLIENT,
 
         /**
-         * A parent load balancer. It may send the built-in identity headers, because every load balancer strips them
-         * from client requests. It may not send custom identity headers. The parent might not know about custom
-         * headers, and could have let a forged value through.
+         * A load balancer in front of this one. We accept the built-in identity headers from it, since every load
+         * balancer strips those from its clients' requests. We do not accept identity headers with custom names, since
+         * the parent may not know that it has to strip them.
          */
         PARENT,
 
@@ -115,9 +115,10 @@ public final class IdentityHeaders {
     public static final IdentityHeaders WELL_KNOWN = new IdentityHeaders(List.of());
 
     /**
-     * The name of an identity header.
+     * The name of a header that clients must not set, such as {@code Remote-User}.
      *
      * @param text the name in lower case
+     * @param wellKnown true if the name is built in, false if it comes from the configuration
      */
     private record Name(String text, boolean wellKnown) {}
 
@@ -146,7 +147,8 @@ public final class IdentityHeaders {
      * Returns true if a header carries a user's identity and {@code sender} is not trusted to set it.
      *
      * <p>{@linkplain HeaderField#isSpellingOf Alternative spellings}, such as {@code Remote_User} for {@code
-     * Remote-User}, are always forbidden. Even a trusted proxy may have forwarded them from a client without noticing.
+     * Remote-User}, are forbidden for every sender. Some applications treat both as the same header, whereas a trusted
+     * proxy may strip only the standard spelling from its clients' requests.
      *
      * @param start the start index of the header name
      * @param end the end index of the header name, exclusive

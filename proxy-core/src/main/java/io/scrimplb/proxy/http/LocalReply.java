@@ -197,8 +197,8 @@ public record LocalReply(
     }
 
     /**
-     * Returns a 400 reply for a path that could be routed in more than one way, such as {@code /a/..;/b}. The detail
-     * must be a constant string.
+     * Returns a 400 reply for a path that servers interpret in different ways, such as {@code /a/..;/b}. The detail is
+     * shown to the user and must not quote the request, so pass a constant.
      */
     public static LocalReply ambiguousPath(String detail) {
         return new LocalReply(400, ErrorCause.AMBIGUOUS_PATH, detail, 0);

@@ -175,8 +175,8 @@ public final class MessageBody {
     }
 
     /**
-     * Returns the trailer lines once the body is complete. The result is empty if the body is forwarded in chunks,
-     * because the last chunk then carries the trailers.
+     * Returns the trailer lines that remain to be sent once the body is complete. If the body is forwarded with chunked
+     * encoding, there are none, because they were already included in the last chunk.
      */
     public byte[] trailers() {
         return kind == Kind.CHUNKED ? chunks().trailers() : trailers;

@@ -29,7 +29,7 @@ public final class MessageExcerpt {
         return at < end ? shown + "…" : shown.toString();
     }
 
-    /** The bytes around the reader index. Does not change the buffer. */
+    /** Returns a printable excerpt of the bytes just before and after the reader index. Does not change the buffer. */
     public static String around(ByteBuf in) {
         int start = Math.max(0, in.readerIndex() - BYTES_BEFORE);
         int end = Math.min(in.writerIndex(), start + 2 * BYTES_BEFORE);

@@ -151,15 +151,17 @@ public final class RequestHead {
     public RequestHead copy() {
         RequestHead copy = new RequestHead();
         parseInto(copy, Arrays.copyOf(bytes, length), length);
-        // Copy the start positions, because normalising the path may have moved them.
+        // Normalising may have shortened the path in place, leaving stale bytes in front of it. Parsing again includes
+        // those bytes, so restore the correct start positions.
         copy.targetStart = targetStart;
         copy.pathStart = pathStart;
         return copy;
     }
 
     /**
-     * Removes untrusted identity headers, such as {@code Remote-User}. The head must be valid. Call this before
-     * changing the path, because this method may parse the head again.
+     * Removes the identity headers, such as {@code Remote-User}, that {@code sender} is not trusted to send. The head
+     * must be valid. Call this before {@code normalisePath}, because removing a header parses the head again, which
+     * requires the original request line.
      */
     public void removeIdentity(IdentityHeaders identity, IdentityHeaders.Sender sender) {
         int end = length;
@@ -279,9 +281,11 @@ public final class RequestHead {
     }
 
     /**
-     * Returns whether the protocol upgrade is allowed. The request must name exactly one protocol. Upgrades to HTTP or
-     * TLS are refused, because they would let the client smuggle requests past the proxy. The request method does not
-     * matter; Docker and Kubernetes use POST.
+     * Returns whether the {@code Upgrade} header names exactly one protocol, and that protocol is neither a version of
+     * HTTP nor TLS. The proxy does not inspect an upgraded connection, so those protocols would let the client smuggle
+     * requests past it.
+     *
+     * <p>Upgrades are not limited to GET, because the Docker and Kubernetes APIs upgrade POST requests.
      */
     private boolean mayUpgrade() {
         int from = lines.valueStart[upgradeLine];
@@ -368,8 +372,7 @@ public final class RequestHead {
     }
 
     /**
-     * Returns whether the request target has a path. It has none if it is {@code *}, or if it is a URL that ends after
-     * the host. Both forms refer to the whole server.
+     * Returns whether the request target has a path. The targets {@code *} and {@code http://example.com} have none.
      */
     public boolean hasPath() {
         return pathEnd > pathStart && bytes[pathStart] != '*';
@@ -378,10 +381,9 @@ public final class RequestHead {
     /**
      * Replaces the path with its {@linkplain RequestPath#normalised normalised form}.
      *
-     * <p>Signed S3 requests are exempt, because a changed path would break the signature. The exemption is safe even
-     * with a fake signature, since routes and filters check every interpretation of the path.
-     *
-     * <p>Paths such as {@code /a/../b} are never exempt; see {@link RequestPath#mayLoseSegments()}.
+     * <p>Changing the path of a signed S3 request would break the signature. Such a path is therefore normalised only
+     * if it {@linkplain RequestPath#mayLoseSegments() may lose segments}, as {@code /a/../b} does. A client gains
+     * nothing by faking a signature, because routes and filters check every interpretation of the path.
      */
     public void normalisePath() {
         RequestPath sent = path();
@@ -389,8 +391,8 @@ public final class RequestHead {
         if (normal.text().equals(sent.text()) || (isSignedForS3() && !sent.mayLoseSegments())) {
             return;
         }
-        // The normalised path may be shorter. Right-align it in the old path's space, so that the following bytes need
-        // not move.
+        // Overwrite the path in place. If the normalised path is shorter, make it end where the old one ended, so that
+        // the query and the headers need not move.
         byte[] text = normal.text().getBytes(StandardCharsets.ISO_8859_1);
         pathStart = pathEnd - text.length;
         System.arraycopy(text, 0, bytes, pathStart, text.length);

@@ -49,8 +49,9 @@ public final class RequestPath {
             "the path is ambiguous; remove semicolons, backslashes and unnecessary percent-encoding from it");
 
     /**
-     * Maximum number of possible interpretations ("readings") of a path. A path with more is rejected as ambiguous. For
-     * comparison, a file name that contains every punctuation mark has about 30.
+     * Maximum number of possible interpretations ("readings") of a path. A path with more is rejected as ambiguous.
+     * Legitimate paths stay well below this: even a file name that contains every punctuation mark has only about 30
+     * interpretations.
      */
     private static final int MAX_READINGS = 64;
 
@@ -61,14 +62,15 @@ public final class RequestPath {
     private static final int MAX_WORK = 32 * 1024;
 
     /**
-     * The base cost of examining one interpretation of a path, measured in scans of the path. Each transformation adds
-     * one more scan. The total cost is limited by {@code MAX_WORK}.
+     * How many scans of a path are charged against {@code MAX_WORK} for each interpretation that is examined. One more
+     * scan is charged for each transformation that is tried on it, such as turning backslashes into slashes.
      */
     private static final int PASSES_PER_READING = 3;
 
     /**
-     * Maximum number of path bytes to analyse, chosen to stay within {@link #MAX_WORK}. Bytes that no route or filter
-     * examines do not count. A path that exceeds the limit is treated as ambiguous.
+     * Maximum length of a path that can be analysed, chosen to stay within {@link #MAX_WORK}. The limit applies after
+     * the parts that no route or filter examines have been cut off. A path that is still too long is rejected as
+     * ambiguous.
      */
     private static final int MAX_READING_BYTES = MAX_WORK / 16;
 
@@ -101,8 +103,8 @@ public final class RequestPath {
      *
      * <p>The static lists of steps are declared in this record so that they are initialized lazily.
      *
-     * @param triggers the step is tried only if the path contains one of these characters. A slash counts only after
-     *     another slash, and so does a dot
+     * @param triggers the step is tried only if the path contains one of these characters. Because slashes and dots are
+     *     so common, {@code /} here stands for {@code //}, and {@code .} stands for {@code /.}
      * @param edit transforms a path in place and returns the new length
      */
     private record Step(String triggers, ToIntFunction<byte[]> edit) {
@@ -159,8 +161,8 @@ public final class RequestPath {
     private int knownReach;
 
     /**
-     * The smallest {@code reach} for which the path was too complex to analyse. Larger values would fail too, so they
-     * are not tried.
+     * The smallest number of leading bytes of this path that has proved too complex to analyse. A request to analyse
+     * that many or more fails at once.
      */
     private int failedReach = Integer.MAX_VALUE;
 
@@ -341,12 +343,12 @@ public final class RequestPath {
     }
 
     /**
-     * Returns how many leading bytes of this path must be checked for ambiguity. The result is the length of the
-     * longest configured path that could be affected, or 0 if there is none.
+     * Returns how many leading bytes of this request path must be analysed to compare it safely with the {@code
+     * configured} paths.
      *
-     * <p>Only paths that start with the {@link #beginning unambiguous prefix} can be affected. For example, every
-     * interpretation of {@code /docs/a%2Fb} starts with {@code /docs}, so a rule for {@code /admin} does not matter.
-     * Case is ignored.
+     * <p>All interpretations of the request path share an {@link #beginning unambiguous prefix}, such as {@code
+     * /docs/a} for {@code /docs/a%2Fb}. They can disagree about a configured path only if it too starts with that
+     * prefix, ignoring case. The result is the length of the longest such configured path, or 0 if there is none.
      *
      * @param configured the paths of routes or filters
      */
@@ -362,11 +364,13 @@ public final class RequestPath {
     }
 
     /**
-     * Returns whether any interpretation of this path matches {@code test}. For example, {@code /a/..;/b} is also
-     * tested as {@code /b}. Also returns true if there are too many interpretations to check.
+     * Returns whether {@code test} objects to any of the ways in which an application might interpret this path. For
+     * example, {@code /a/..;/b} is also tested as {@code /b}. If there are too many interpretations to check, returns
+     * true to be safe.
      *
-     * @param reach how many leading bytes the test examines; see {@link #reach}. Later bytes may be cut off. Pass the
-     *     path's length to test whole paths, or 0 to test only {@link #decoded}
+     * @param reach how many leading bytes the test examines; see {@link #reach}. The strings passed to the test may be
+     *     cut off after that many bytes, so pass the path's length to get them whole. The special value 0 tests only
+     *     the usual interpretation, {@link #decoded}
      * @param test returns true if a path must be refused
      */
     public boolean anyReading(int reach, Predicate<String> test) {
@@ -387,7 +391,8 @@ public final class RequestPath {
      * {@code /index.php/admin} as {@code /admin}, so access filters for {@code /admin} must cover both paths. Windows
      * causes aliases too, by ignoring trailing dots and NTFS stream names.
      *
-     * <p>Aliases are common in legitimate requests. They do not affect routing, and do not make a path ambiguous.
+     * <p>Aliases are used only to find the access filters that apply. Legitimate requests often have them, so a request
+     * is not rejected as ambiguous merely because an alias would match another route.
      *
      * @param reach how many leading bytes the caller examines; see {@link #anyReading}
      */
@@ -509,8 +514,9 @@ public final class RequestPath {
         if (first.length() > MAX_READING_BYTES) {
             return List.of();
         }
-        // First decode harmless escapes such as %20, because the results will be compared with unencoded paths. Escapes
-        // such as %2F can change the path's structure, and are left to the loop below.
+        // The interpretations found here are compared with paths that contain no percent escapes. Escapes such as %20
+        // cannot change the path's structure, so decode them up front. Escapes such as %2F can, so the loop below
+        // considers them both decoded and undecoded.
         List<String> found = new ArrayList<>();
         found.add(decode(first, b -> !isUnreserved(b) && b != '%' && !isSeparator(b)));
         int work = 0;
@@ -534,16 +540,17 @@ public final class RequestPath {
     }
 
     /**
-     * Shortens a path so that it is cheaper to analyse. Drops the end of the path and truncates long runs of
-     * {@linkplain #isOrdinary ordinary characters}. This is safe because routes and filters compare only the first
-     * {@code reach} bytes.
+     * Makes a path cheaper to analyse by removing bytes that cannot end up among the first {@code reach} bytes, which
+     * are all that routes and filters compare. Drops the end of the path and truncates long runs of {@linkplain
+     * #isOrdinary ordinary characters}.
      *
-     * <p>A path that {@linkplain #mayLoseSegments() may lose segments} is not shortened. In {@code /long/../admin}, for
-     * example, the last segment can become the first.
+     * <p>A path that {@linkplain #mayLoseSegments() may lose segments} is returned unchanged, because its end can move
+     * to the front: {@code /long/../admin} becomes {@code /admin}.
      */
     private String shorten(String reading, int reach) {
-        // Keep a margin beyond 'reach'. PHP frameworks strip "/index.php", which moves the following bytes forward. One
-        // extra byte is also needed to tell "/admin/" from "/admins".
+        // Routes and filters compare the first 'reach' bytes, but may do so after "/index.php" has been removed from
+        // the path, as PHP frameworks do. Keep enough extra bytes to make up for that, plus one to see whether a
+        // matched prefix ends a segment ("/admin/") or not ("/admins").
         int enough = reach + FRONT_CONTROLLER.length();
         if (reading.length() <= enough || mayLoseSegments()) {
             return reading;
@@ -567,8 +574,9 @@ public final class RequestPath {
             plainLength = appendDecoded(plain, plainLength, path[i]);
             byte last = plain[plainLength - 1];
             boolean ordinary = isOrdinary(last) && plain[Math.max(0, plainLength - 2)] != '%';
-            // Do not count bytes that an application might strip: path parameters (";v=1") and NTFS stream names. Both
-            // are assumed to extend to the next unencoded slash.
+            // "lasting" counts only bytes that survive in every interpretation of the path. An application might strip
+            // path parameters (";v=1") and NTFS stream names (":name"), so leave those out. Both are assumed to extend
+            // to the next unencoded slash.
             removable = last == ';' || (mayHaveStream && last == ':') || (removable && path[i] != '/');
             lasting += ordinary && !removable ? 1 : 0;
             word = ordinary && plainLength > before ? word + 1 : 0;
@@ -582,8 +590,9 @@ public final class RequestPath {
      * This does not check whether the byte is part of a percent escape.
      */
     private static boolean isOrdinary(byte b) {
-        // Overlong UTF-8 can disguise an ASCII character: 0xc0 0xaf means "/". The mask 0x0e detects the bytes that
-        // such sequences need: 0xc0, 0xc1, 0xe0, 0xf0, 0x80 and 0x81.
+        // A non-ASCII byte is not ordinary if it could help to disguise an ASCII character as overlong UTF-8, as 0xc0
+        // does in 0xc0 0xaf ("/"). Those bytes are 0xc0, 0xc1, 0xe0, 0xf0, 0x80 and 0x81, and for all of them (b &
+        // 0x0e) is zero.
         return b < 0 ? (b & 0x0e) != 0 : !isPadding(b) && !isSeparator(b) && b != '%' && b != ':' && b != '$';
     }
 
@@ -1017,7 +1026,7 @@ public final class RequestPath {
     }
 
     private static boolean isUnreserved(int b) {
-        // The unreserved characters are exactly the characters allowed in host names.
+        // Ascii.isHost() happens to accept exactly the unreserved characters of RFC 3986: letters, digits and "-._~".
         return Ascii.isHost((byte) b);
     }
 

@@ -12,8 +12,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ResponseHead {
     /**
-     * Maximum number of header lines in a response. A limit is needed because each name listed in a {@code Connection}
-     * header is compared with every line. The limit is high because some applications set hundreds of cookies.
+     * Maximum number of header lines in a response, high enough for applications that set hundreds of cookies. It
+     * bounds the CPU time for removing hop-by-hop headers, which compares every line with every name listed in the
+     * {@code Connection} header.
      */
     public static final int MAX_LINES = 1000;
 
@@ -32,7 +33,10 @@ public final class ResponseHead {
     /** Whether the response requests connection-based authentication; see {@link HeaderField#logsConnectionIn}. */
     public boolean connectionLogin;
 
-    /** Whether the response is ambiguous. If so, its connection must not be reused. */
+    /**
+     * Whether the head needed repair or used Transfer-Encoding where it is not allowed. It is then uncertain where the
+     * response ends, so the connection must not be reused.
+     */
     private boolean doubtful;
 
     /**
@@ -58,8 +62,8 @@ public final class ResponseHead {
         }
         byte[] repaired = ResponseRepair.repair(head, length);
         if (repaired == null || strictly(repaired, repaired.length) != null) {
-            // The repair failed. Parse the original bytes again, so that the error describes what the endpoint really
-            // sent.
+            // The repair failed, and parsing the repaired copy may have overwritten this object's fields. Parse the
+            // original again, so that faultyLine() shows what the endpoint really sent.
             return strictly(head, length);
         }
         doubtful = true;
@@ -104,8 +108,9 @@ public final class ResponseHead {
             return fault;
         }
         if (lines.transferEncodings > 0 && (lines.contentLength != HeaderLines.NO_LENGTH || minorVersion == 0)) {
-            // Transfer-Encoding is not allowed together with Content-Length, or in HTTP/1.0. Honour it anyway, but do
-            // not reuse the connection (RFC 9112, 6.1 and 6.3).
+            // The endpoint has violated the protocol by sending Transfer-Encoding together with Content-Length, or in
+            // HTTP/1.0. Read the body according to Transfer-Encoding. We cannot be sure where the endpoint meant the
+            // response to end, so do not reuse the connection (RFC 9112, 6.1 and 6.3).
             lines.contentLength = HeaderLines.NO_LENGTH;
             doubtful = true;
         }
@@ -166,8 +171,9 @@ public final class ResponseHead {
     }
 
     /**
-     * Forgets the body's length and chunked encoding, which no longer apply when the body is transformed, for example
-     * by compression. The body is then treated as in HTTP/2: as a stream of unknown length that may have trailers.
+     * Marks the body's length as unknown. Call this if the proxy transforms the body, for example by compressing it, so
+     * that the endpoint's Content-Length or chunking no longer applies. A chunked body may still end with trailers, so
+     * it is flagged as {@code http2}, where trailers do not require chunks.
      */
     public void dropFraming() {
         http2 |= lines.chunked;

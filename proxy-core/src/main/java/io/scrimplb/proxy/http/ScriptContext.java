@@ -12,7 +12,10 @@ package io.scrimplb.proxy.http;
 public record ScriptContext(
         String protocol, String clientPort, String serverAddress, boolean bodyLimited, User user, Mount mount) {
 
-    /** The request header. Only a parent load balancer may send it; see {@link IdentityHeaders}. */
+    /**
+     * The request header that carries this context. A load balancer accepts it only from a parent load balancer, so
+     * that clients cannot forge it; see {@link IdentityHeaders}.
+     */
     public static final String HEADER = "Scrimp-Cgi";
 
     /** The context of a request that has no valid header, such as a health check. */
@@ -31,12 +34,12 @@ public record ScriptContext(
     }
 
     /**
-     * Describes how a request's path was rewritten. Both parts are percent-encoded.
+     * Records that a rewrite replaced {@code outside} with {@code inside} at the start of a request's path. Both
+     * strings are percent-encoded.
      *
-     * @param outside the prefix that the client sent
-     * @param inside the prefix that replaced it
-     * @param whole whether the entire path was replaced. If so, {@code outside} is the client's full path instead of a
-     *     configured prefix
+     * @param outside the replaced part of the path, as the client sent it
+     * @param inside the replacement
+     * @param whole true if the rewrite replaced the entire path, and false if it replaced a configured prefix
      */
     public record Mount(String outside, String inside, boolean whole) {
         public static final Mount ROOT = new Mount("", "", false);
@@ -75,8 +78,9 @@ public record ScriptContext(
     }
 
     /**
-     * Merges this context, which came from a parent load balancer, with the context that the child load balancer has
-     * built.
+     * Combines the contexts of a request that has passed through two load balancers: first a parent ({@code this}) and
+     * then a child. The details of the client's connection come from the parent. The path rewrites of both are chained,
+     * and a user authenticated by the child takes precedence.
      */
     public ScriptContext followedBy(ScriptContext child) {
         return new ScriptContext(

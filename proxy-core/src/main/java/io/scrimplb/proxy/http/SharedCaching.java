@@ -23,10 +23,11 @@ public final class SharedCaching {
     private SharedCaching() {}
 
     /**
-     * Tries to mark a response as private, so that the proxy can safely add a cookie. Otherwise a shared cache could
-     * store the cookie (RFC 9111, 4.2.2).
+     * Tries to mark a response as private, so that the proxy can add a cookie without a shared cache storing it (RFC
+     * 9111, 4.2.2).
      *
-     * <p>If the application explicitly allows shared caching, its choice is respected unless it also sets a cookie.
+     * <p>The response is left unchanged if the application has explicitly made it cacheable by shared caches and has
+     * set no cookie of its own. It is also left unchanged if a CDN-specific header allows caching.
      *
      * @param edits receives the header edit
      * @return whether the response is now private
@@ -55,7 +56,8 @@ public final class SharedCaching {
 
     /**
      * Returns whether the application explicitly wants shared caches, such as CDNs, to store the response. {@code
-     * public, max-age=0} does not count, because frameworks send it with every file and caches gain little from it.
+     * public} normally signals that, but not in {@code public, max-age=0}: frameworks send this by default with every
+     * file, and the response is stale at once.
      */
     private static boolean isForSharedCaches(String control, boolean expiresLater) {
         return SHARED.matcher(control).find()
@@ -64,8 +66,8 @@ public final class SharedCaching {
     }
 
     /**
-     * Returns all values of a response header after {@code edits} have been applied. The values are converted to lower
-     * case and joined with commas.
+     * Returns the values that a response header will have once {@code edits} are applied, in lower case and joined with
+     * commas.
      */
     private static String value(String name, ResponseHead head, HeaderEdits edits) {
         StringJoiner all = new StringJoiner(",");

@@ -51,8 +51,9 @@ public final class BannedConnections {
     }
 
     /**
-     * Returns whether a new connection must be closed because its client is banned. While a certificate challenge is
-     * pending, HTTP listeners let banned clients connect, so that a ban cannot lock out the certificate authority.
+     * Returns whether a new connection must be closed because its client is banned. Always false for HTTP listeners
+     * while a certificate authority is validating a domain, because the authority must be able to connect even if its
+     * address happens to be banned.
      */
     static boolean refuses(Channel channel, ListenerHandle listener, ProxyContext context) {
         return isBanned(channel, context)

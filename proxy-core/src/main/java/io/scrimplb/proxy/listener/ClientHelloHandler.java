@@ -31,12 +31,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads the ClientHello, selects a certificate and installs the TLS engine. If there is no certificate, the client gets
- * an unrecognized_name alert.
+ * Reads the ClientHello, selects a certificate and installs the TLS engine. If there is no certificate for the
+ * requested name, the client gets an unrecognized_name alert.
  *
- * <p>A client may reuse the connection for other hosts (RFC 9113, 9.1.1). Reuse is not possible for a host that needs
- * TLS passthrough or a client certificate. In that case the proxy responds with 421, and the client opens a new
- * connection.
+ * <p>The requested name also decides whether to use TLS passthrough or ask for a client certificate. A client may later
+ * reuse the connection for another host (RFC 9113, 9.1.1). If that host needs either feature, the proxy responds with
+ * 421, which makes the client open a new connection.
  */
 final class ClientHelloHandler extends SweepableHandler {
     private static final Logger log = LoggerFactory.getLogger(ClientHelloHandler.class);
@@ -185,8 +185,8 @@ final class ClientHelloHandler extends SweepableHandler {
         // per connection.
         engine.setHandshakeTimeoutMillis(0);
         ChannelPipeline pipeline = ctx.pipeline();
-        // Forwards only complete TLS records, so that the TLS engine never holds on to part of the event loop's read
-        // buffer.
+        // Passes only complete TLS records to the engine. Given a partial record, the engine would retain the event
+        // loop's shared read buffer until the rest arrived.
         pipeline.addLast(records);
         // Encrypts and decrypts.
         pipeline.addLast(engine);

@@ -11,7 +11,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 /** Limits the number of client connections across all listeners, both in total and per client. Thread-safe. */
 public final class ClientLimit {
-    /** When this fraction of the connection limit is in use, downloads may no longer pause beyond the idle timeout. */
+    /**
+     * Clients may normally pause a download for longer than the idle timeout. This stops being allowed once this
+     * fraction of the connection limit is in use.
+     */
     private static final double SHORTAGE_FROM = 0.75;
 
     /** A busy connection needs a descriptor for the client, and another for the endpoint or file. */

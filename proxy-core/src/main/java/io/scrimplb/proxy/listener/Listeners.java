@@ -245,8 +245,8 @@ public final class Listeners {
         });
         unused.values().forEach(DatagramState::discard);
         datagramsHeld = false;
-        // Resume only the UDP listeners. The TCP sockets may be in the middle of a handover to a new process, and their
-        // queued connections must be left for that process to accept.
+        // Start only the UDP listeners, because TCP sockets are handed between processes in a separate step. If that
+        // step is in progress, accepting here would take connections that are meant for the new process.
         if (accepting()) {
             all().filter(open -> open.address().udp()).forEach(open -> open.sockets.accept());
         }
@@ -263,8 +263,8 @@ public final class Listeners {
     }
 
     /**
-     * Starts accepting connections on the inherited sockets. The previous process may still be accepting on them too.
-     * Paused listeners do not start until they are resumed.
+     * Allows the sockets inherited from the previous process to accept connections. Both processes may accept on them
+     * for a while. If {@code pause} has been called, accepting starts only after {@code accept} is called too.
      */
     public void acceptInherited() {
         held = false;

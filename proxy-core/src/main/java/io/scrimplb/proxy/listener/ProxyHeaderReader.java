@@ -18,9 +18,9 @@ import org.jspecify.annotations.Nullable;
  * Reads a PROXY header if one is present, then removes itself from the pipeline. The first bytes distinguish the header
  * from an HTTP request or TLS record.
  *
- * <p>This handler is installed only for trusted peers, because anyone else could send a header with a forged address.
- * That risk is why the PROXY specification forbids auto-detection. A trusted peer must never forward a PROXY header
- * that a client wrote.
+ * <p>The PROXY specification forbids such auto-detection, because any client could then send a header with a forged
+ * address. We avoid that risk by installing this handler only on connections from trusted peers. Those peers, in turn,
+ * must never pass on a PROXY header that a client wrote.
  */
 final class ProxyHeaderReader extends SweepableHandler {
     /** How long to wait for a PROXY header on a connection that has not sent anything yet. */
@@ -36,8 +36,8 @@ final class ProxyHeaderReader extends SweepableHandler {
          */
         FOR_A_WHILE,
         /**
-         * Start the TCP session immediately, and check for a PROXY header when data arrives. Suitable if the client's
-         * address is needed only for logging.
+         * Do not wait: start the TCP session at once, and look for a PROXY header when data arrives. The session then
+         * starts without knowing the real client address, which is acceptable if that address is only logged.
          */
         NOT
     }
@@ -232,8 +232,8 @@ final class ProxyHeaderReader extends SweepableHandler {
     }
 
     /**
-     * Returns the client's channel, or null once a TCP session has started. From then on the session reports the
-     * channel, so returning it here would count it twice.
+     * Returns the client's channel for memory accounting. Returns null if a TCP session is already running on the
+     * channel, because the session accounts for the same memory.
      */
     @Override
     public @Nullable Channel clientChannel() {

@@ -16,8 +16,8 @@ import java.util.List;
 record QuicAdmission(ClientLimit clients, ProxyContext context, ListenerHandle listener)
         implements Http3Port.Admission {
     /**
-     * Creates the HTTP/3 service for a listener. This factory lives here so that HTTP/3 classes are loaded only when
-     * needed.
+     * Creates the HTTP/3 service for a listener. Keeping this code out of the calling class means that the JVM loads
+     * the HTTP/3 classes only if a listener uses HTTP/3.
      */
     static DatagramService port(
             List<LoopResources> resources, ClientLimit clients, ProxyContext context, ListenerHandle listener) {

@@ -43,7 +43,8 @@ public final class BannedClients {
     }
 
     /**
-     * Returns whether a certificate challenge is pending, in which case banned clients may connect to HTTP listeners.
+     * Returns whether an ACME challenge is pending. During that time, HTTP listeners accept connections even from
+     * banned addresses, so that a ban cannot keep the certificate authority from fetching the challenge.
      */
     public boolean isValidating() {
         return snapshots.get().certificates().hasChallenges();
@@ -58,8 +59,8 @@ public final class BannedClients {
         if (list == null) {
             return null;
         }
-        // Banned peers are normally rejected when they connect. The peer address needs checking here only while a
-        // certificate challenge suspends that rule.
+        // A banned peer is normally rejected when it connects, so its requests never get here. While an ACME challenge
+        // is pending, however, banned peers may connect, so the ban must be checked for each request.
         boolean banned =
                 forwarded != null ? contains(forwarded) : isValidating() && !request.fromParent() && contains(peer);
         if (!banned) {

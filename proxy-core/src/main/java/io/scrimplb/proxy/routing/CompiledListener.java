@@ -68,8 +68,9 @@ public final class CompiledListener {
     }
 
     /**
-     * Returns the TLS passthrough upstream for a host, or null if the proxy should terminate TLS itself. If an HTTP
-     * route matches the host more specifically than any passthrough, the result is null.
+     * Returns the upstream to which a host's TLS connections are passed through, or null if the proxy should terminate
+     * TLS itself. If both a passthrough route and an HTTP route match the host, the more specific one decides.
+     * Passthrough wins a tie.
      *
      * @param host the server name sent by the client, or null
      */

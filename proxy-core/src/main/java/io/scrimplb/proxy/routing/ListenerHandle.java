@@ -37,7 +37,10 @@ public final class ListenerHandle {
         this(name, port, counters, version, null);
     }
 
-    /** Creates a handle for connections on which load balancers forward requests to a responder. */
+    /**
+     * Creates a handle for incoming connections from load balancers. Their requests go straight to {@code responder},
+     * without routing or filters.
+     */
     public ListenerHandle(ListenerCounters counters, Responder responder) {
         this("", 0, counters, null, responder);
     }
@@ -75,8 +78,8 @@ public final class ListenerHandle {
     }
 
     /**
-     * Returns the application version that this listener serves. Only listeners for parent load balancers are tied to a
-     * version, so the result is null for all other listeners.
+     * Returns null for an ordinary listener. A listener that receives traffic from parent load balancers serves only
+     * one application version, and returns that version.
      */
     public @Nullable String version() {
         return version;
@@ -102,8 +105,8 @@ public final class ListenerHandle {
     }
 
     /**
-     * Returns whether the listener has been closed long enough to discard its routes. The delay lets newly accepted
-     * connections finish their requests.
+     * Returns whether the listener has been closed long enough to discard its routes. The routes are kept for a while
+     * because connections accepted just before the listener closed still need them.
      */
     public boolean forgotten(long nowNanos) {
         return retired && nowNanos - retiredNanos > REMEMBERED_NANOS;

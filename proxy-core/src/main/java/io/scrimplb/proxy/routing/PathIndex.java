@@ -27,10 +27,11 @@ interface PathIndex {
     int size();
 
     /**
-     * Finds the route prefixes that start with the given bytes, ignoring case.
+     * Returns an upper bound on the length, in bytes, of the path prefixes in this index that start with {@code
+     * beginning}. Case is ignored.
      *
      * @param beginning the bytes to look for, in lower case
-     * @return an upper bound on the byte length of the matching prefixes, or 0 if none match
+     * @return the bound, or 0 if there is no such prefix
      */
     int reach(byte[] beginning);
 

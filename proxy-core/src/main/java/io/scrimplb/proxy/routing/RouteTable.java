@@ -35,8 +35,8 @@ public final class RouteTable {
     private final int size;
 
     /**
-     * Whether any route other than {@code /} has ever had access filters. If false, {@link #mayResembleProtectedPath}
-     * can skip its check.
+     * Set once a route for a path other than {@code /} has access filters, and not cleared when that route is removed.
+     * While it is false, {@link #mayResembleProtectedPath} can skip its check.
      */
     private final boolean mayProtectPaths;
 
@@ -93,8 +93,8 @@ public final class RouteTable {
     }
 
     /**
-     * Returns the hosts that have routes. If several hosts share the same {@code PathIndex}, only the first is
-     * included.
+     * Returns one representative of each group of {@code hosts} that share the same compiled routes. Hosts without
+     * routes are omitted.
      */
     public Set<String> distinct(Iterable<String> hosts) {
         Set<PathIndex> forms = Collections.newSetFromMap(new IdentityHashMap<>());
@@ -170,9 +170,9 @@ public final class RouteTable {
     }
 
     /**
-     * Finds the route for the request's host and the given {@code path}.
+     * Finds the route for the request's host, using {@code path} instead of the request's own path.
      *
-     * @param ignoresCase selects the routes whose path prefixes are compared without regard to ASCII case
+     * @param ignoresCase returns true for a route if its path prefix should match regardless of ASCII case
      */
     public @Nullable Route match(RequestHead head, String path, Predicate<Route> ignoresCase) {
         return match(head, path.getBytes(StandardCharsets.ISO_8859_1), 0, path.length(), ignoresCase);
@@ -205,8 +205,8 @@ public final class RouteTable {
     }
 
     /**
-     * Returns how many leading bytes of the path can affect routing or rewriting for the request's host. See {@link
-     * RequestPath#reach}.
+     * Returns how many bytes at the start of the path must be examined to match it against the route and rewrite
+     * prefixes of the request's host. See {@link RequestPath#reach}.
      *
      * @param directory prepended to the path before the lookup; may be empty
      */

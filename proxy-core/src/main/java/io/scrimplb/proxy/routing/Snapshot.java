@@ -93,10 +93,12 @@ public final class Snapshot {
     }
 
     /**
-     * Returns the public route table, for checking whether a request from a parent load balancer may access its path.
+     * Returns the route table that ordinary clients use, so that its path restrictions can also be applied to a request
+     * from a parent load balancer.
      *
-     * <p>Parents connect to a special listener that knows only one application. But a second application on the same
-     * server may restrict a path such as {@code /admin}. Only the public table contains that restriction.
+     * <p>A parent connects to a dedicated listener that sends everything to one application. However, one of that
+     * application's paths, such as {@code /admin}, may be protected by the route of a second application. That route
+     * appears only in the ordinary table.
      *
      * @return the table, or null (without allocating) if the host has no restricted paths
      */
@@ -138,8 +140,8 @@ public final class Snapshot {
     }
 
     /**
-     * Returns the TLS passthrough upstream for a host, or null if the connection must be decrypted. An ordinary route
-     * takes precedence if its host is more specific.
+     * Returns the TLS passthrough upstream for a host, or null if the proxy must terminate TLS itself. The result is
+     * also null if a passthrough route matches the host but an HTTP route matches it more specifically.
      *
      * @param host the server name sent by the client, or null
      */

@@ -86,8 +86,8 @@ public final class CertificateValidator {
         try {
             alternatives = leaf.getSubjectAlternativeNames();
         } catch (CertificateParsingException e) {
-            // The subject alternative names are malformed. Return an empty set instead of falling back to the common
-            // name.
+            // The common name may be used only if a certificate has no subject alternative names. This one has some,
+            // although they are malformed, so it matches no host.
             return names;
         }
         if (alternatives == null) {

@@ -32,8 +32,8 @@ public record ClientCertificateSpec(List<X509Certificate> authorities) implement
     }
 
     /**
-     * Returns true, so that the filter also applies to non-HTTP traffic such as raw TCP. That traffic is always
-     * rejected, because the proxy cannot see a client certificate there.
+     * Returns true, so that non-HTTP traffic such as raw TCP cannot bypass this filter. The proxy sees no client
+     * certificate on such connections, so it rejects them all.
      */
     @Override
     public boolean judgesConnections() {

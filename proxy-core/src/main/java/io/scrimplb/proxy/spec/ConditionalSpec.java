@@ -10,13 +10,14 @@ import java.util.function.UnaryOperator;
  *
  * <ul>
  * <li>The "when" condition ignores case and a trailing slash. The "unless" conditions match strictly.
- * <li>An ambiguous path gets a 400 if only some of its interpretations match.
+ * <li>If servers could interpret a path in several ways and only some of them match, the request gets a 400.
  * <li>The conditions are also tested against the {@linkplain RewriteSpec rewritten} path and the served {@linkplain
  * LocalContent file}.
  * </ul>
  *
- * <p>To allow CORS preflights, the OPTIONS method can be exempted from access control. Such a request is forwarded
- * without its query, and the client receives only the status and CORS headers.
+ * <p>Browsers send CORS preflights without credentials, so the OPTIONS method can be exempted from access control. To
+ * keep the exemption from exposing protected content, such a request is forwarded without its query, and the client
+ * receives only the status and CORS headers.
  *
  * @param unless the exemptions. The filter is skipped if any of them matches
  * @param filter the filter, which must not itself be conditional
@@ -27,9 +28,9 @@ public record ConditionalSpec(Condition when, List<Condition> unless, FilterSpec
     }
 
     /**
-     * Returns the wrapped filter's protection level, raised to {@code ACCESS} if the filter overwrites request headers.
-     * Such a filter is security-critical, because a client that evaded it could forge headers that the application
-     * trusts.
+     * Returns {@code ACCESS} if the wrapped filter overwrites request headers, and otherwise that filter's own level.
+     * The application may trust the overwritten headers, so a client that evaded the filter's condition could pass off
+     * its own values as genuine.
      */
     @Override
     public Protection protection() {

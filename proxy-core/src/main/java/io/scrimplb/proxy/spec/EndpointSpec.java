@@ -32,12 +32,15 @@ public record EndpointSpec(
         Optional<HealthCheckSpec> check,
         String name,
         Optional<LocalContent> content) {
-    /** The member ID of endpoints defined in the load balancer's own configuration. */
+    /**
+     * The value of {@code member} for an endpoint that no cluster member has announced, because it is defined in the
+     * load balancer's own configuration.
+     */
     public static final String STATIC_MEMBER = "static";
 
     /**
-     * The name of the placeholder endpoint that represents a deliberately stopped application. The placeholder never
-     * receives requests, even if it is reported as ready.
+     * The name of the placeholder endpoint that represents a deliberately stopped application. An endpoint with this
+     * name never receives requests.
      */
     public static final String STOPPED = "[stopped]";
 

@@ -11,7 +11,7 @@ public record HashKey(Source source, String name) {
 
     /** What is hashed. */
     public enum Source {
-        /** The client's address, which is the only source available for raw TCP. */
+        /** The client's IP address. This is the only choice for raw TCP, which has no headers, cookies or path. */
         CLIENT,
         HEADER,
         COOKIE,

@@ -3,11 +3,11 @@ package io.scrimplb.proxy.spec;
 import java.util.List;
 
 /**
- * Specifies who may send identity headers, such as {@code Remote-User}. The proxy strips these headers from incoming
- * requests before filters run. It also strips headers that override the path, such as {@code X-Original-URL}.
+ * Specifies who may send identity headers, such as {@code Remote-User}. If anyone else sends them, they are stripped
+ * before filters run. Headers that override the path, such as {@code X-Original-URL}, are stripped too.
  *
- * <p>A {@linkplain ProxySpec#trustedProxies trusted proxy} is not automatically exempt, because most proxies forward
- * forged headers.
+ * <p>Even a {@linkplain ProxySpec#trustedProxies trusted proxy} must be listed in {@code proxies} to send identity
+ * headers, because most proxies pass on the headers that a client has forged.
  *
  * @param headers custom identity headers to strip in addition to the well-known ones
  * @param proxies the CIDR ranges that may send identity headers

@@ -3,11 +3,11 @@ package io.scrimplb.proxy.spec;
 /**
  * A filter that answers a request with a redirect, fixed text or an error. The request is not forwarded.
  *
- * <p>This filter always runs after the other filters, except {@link RewriteSpec}. If several responses match a request,
- * the first response is sent.
+ * <p>Only {@link RewriteSpec} runs later than this kind of filter. If several filters of this kind match a request, the
+ * first one answers.
  *
- * <p>For ACME challenge paths, the filter always sends a 404. Otherwise, anyone who can configure a response could
- * answer a challenge and obtain a certificate for the host.
+ * <p>A request for an ACME challenge path gets a 404 instead of the configured response. Otherwise, anyone who can
+ * configure this filter could answer a challenge and obtain a certificate for the host.
  *
  * @param status 200 to 599
  * @param location the {@code Location} header, or empty for none. It supports the same placeholders as other header
@@ -18,7 +18,10 @@ package io.scrimplb.proxy.spec;
 public record RespondSpec(int status, String location, String type, String body) implements FilterSpec {
     public static final String PLAIN_TEXT = "text/plain; charset=utf-8";
 
-    /** A filter that responds with an error status counts as access control, because it can be used to block a path. */
+    /**
+     * Classifies this filter as access control if its status is 400 or higher, since a fixed error response is a way to
+     * block a path.
+     */
     @Override
     public Protection protection() {
         return status >= 400 ? Protection.ACCESS : Protection.NONE;

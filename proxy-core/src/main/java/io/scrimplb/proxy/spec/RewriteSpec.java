@@ -3,11 +3,11 @@ package io.scrimplb.proxy.spec;
 import java.util.List;
 
 /**
- * Rewrites a request's path or host, without rerouting the request. The rewrite is reversed in the response's cookies
- * and {@code Location} header.
+ * Rewrites a request's path or host. The request still goes to the application that the original path and host
+ * selected. Paths and hosts in the response's cookies and {@code Location} header are translated back.
  *
- * <p>Rewrites run after all other filters. The path and the host are each changed at most once, by the first applicable
- * rewrite.
+ * <p>Rewrites run after all other filters. If several rewrites would change the path, only the first does so. The same
+ * holds for the host.
  *
  * @param prefixes the path prefixes to replace, in {@link RouteSpec} syntax. The longest match is used
  * @param whole true to replace the whole path instead of a prefix

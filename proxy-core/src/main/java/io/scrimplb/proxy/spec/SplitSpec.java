@@ -8,9 +8,9 @@ import java.util.Set;
  * Splits an upstream's traffic between groups of application versions. Within a group, the upstream's balancing policy
  * selects the endpoint. Versions outside all groups receive no requests.
  *
- * <p>A proxy that cannot reach the active versions normally fails over to a standby group. If other proxies can still
- * reach them, however, the fault is probably local. Requests then wait for a new spec, or for confirmation that the
- * versions have stopped.
+ * <p>A proxy that cannot reach the active versions normally fails over to a standby group. If {@code servesElsewhere}
+ * is set, the fault may lie with this proxy alone, so the failover is postponed. Requests then wait until the proxy
+ * gets a new spec or learns that the active versions have really stopped.
  *
  * @param groups the groups in failover order; empty to ignore versions
  * @param key how to identify a client, so that it stays in one group. The fallback is the client's address
@@ -25,22 +25,21 @@ public record SplitSpec(List<Group> groups, HashKey key, Optional<HashKey> pin, 
         groups = List.copyOf(groups);
     }
 
-    /**
-     * Creates a split for a standalone proxy. Such a proxy decides on its own when to fail over to a standby version.
-     */
+    /** Creates a split for a standalone proxy, with {@code servesElsewhere} set to false. */
     public SplitSpec(List<Group> groups, HashKey key, Optional<HashKey> pin) {
         this(groups, key, pin, false);
     }
 
     /**
-     * A group of versions that serve together.
+     * A group of application versions that share one portion of the traffic.
      *
-     * <p>If the percentages of all groups add up to less than 100, the first group receives the rest. A group with 0%
-     * receives only requests that other groups cannot take.
+     * <p>If the percentages of all groups add up to less than 100, the first group receives the rest. A group that ends
+     * up with 0% is still used for requests that the other groups cannot take.
      *
      * @param versions see {@link EndpointSpec#version}
      * @param percent the share of clients, from 0 to 100
-     * @param waits whether this is a standby group, which receives requests only when no earlier group can serve
+     * @param waits whether this is a standby group, which receives requests only when none of the groups listed before
+     *     it can serve
      */
     public record Group(Set<String> versions, int percent, boolean waits) {
         public Group {

@@ -6,8 +6,9 @@ import java.time.Duration;
  * The timeouts for each phase of a connection. All must be positive. They are accurate to half a second.
  *
  * @param clientHeader the time allowed for receiving a request head, counted from its first byte. Expiry causes a 408
- * @param clientIdle how long a client may be idle or make no progress. Reading less than one socket buffer does not
- *     count as progress. A download may pause for up to {@code tunnelIdle} while there are resources to spare
+ * @param clientIdle how long a client may be idle or make no progress. The proxy notices a download's progress only in
+ *     steps of one socket buffer. While the proxy has resources to spare, it extends this timeout to {@code tunnelIdle}
+ *     for paused downloads
  * @param connect the time allowed for connecting to an endpoint. On expiry, the next endpoint is tried
  * @param firstByte the time allowed between the end of the request and the start of the response. Expiry causes a 504
  * @param tunnelIdle the idle timeout for WebSockets, TCP sessions and response bodies

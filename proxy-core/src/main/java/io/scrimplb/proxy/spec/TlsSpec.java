@@ -3,13 +3,14 @@ package io.scrimplb.proxy.spec;
 import java.util.List;
 
 /**
- * The settings for TLS listeners.
+ * The settings for TLS listeners, and the HTTP versions offered to clients.
  *
  * @param certificates the certificates, selected by server name; the first is the default
- * @param passthroughs the hosts whose connections are not decrypted
- * @param challenges the pending CA challenges
- * @param http2 whether new client connections may use HTTP/2, including plaintext HTTP/2 with prior knowledge
- * @param http3 whether each client-facing TLS listener also serves HTTP/3 on the same UDP port number (Linux only)
+ * @param passthroughs the hosts whose connections are forwarded without being decrypted
+ * @param challenges the pending challenges with which a CA validates domains
+ * @param http2 whether new client connections may use HTTP/2. This also applies to listeners without TLS
+ * @param http3 whether each client-facing TLS listener also serves HTTP/3 on the UDP port with the same number (Linux
+ *     only)
  */
 public record TlsSpec(
         List<CertificateSpec> certificates,

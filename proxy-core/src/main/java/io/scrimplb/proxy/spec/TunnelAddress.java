@@ -7,13 +7,12 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates synthetic IPv6 addresses for tunnelled backends.
+ * Creates synthetic IPv6 addresses for tunnelled backends. Endpoints need unique addresses, but backends in different
+ * private networks can have the same real address.
  *
- * <p>Endpoints need unique addresses, but backends in different private networks can have the same real address. So
- * each backend gets an address in the unrouted range {@code 100::/64} (RFC 6666).
- *
- * <p>For a container or other host behind a backend, bits 16 to 63 of the address hold a host number. The result lies
- * in the reserved range {@code 100::/16}.
+ * <p>An address consists of the reserved prefix {@code 100::/16}, a 48-bit host number and a 64-bit backend number. The
+ * host number identifies a container or other host that the backend forwards to. It is 0 for the backend itself, whose
+ * address therefore lies in the discard range {@code 100::/64} (RFC 6666).
  */
 public final class TunnelAddress {
     private static final long PREFIX = 0x0100_0000_0000_0000L;
@@ -43,7 +42,8 @@ public final class TunnelAddress {
     }
 
     /**
-     * Converts a host's synthetic address to the synthetic address of its backend. The host is typically a container.
+     * Given the synthetic address of a host that a backend forwards to, such as a container, returns the synthetic
+     * address of the backend itself.
      */
     public static InetAddress backendOf(InetAddress address) {
         return behind(address, 0);

@@ -8,7 +8,7 @@ import java.util.List;
  *
  * @param name the application name, also used as the {@code app} metric label
  * @param policy the balancing policy
- * @param endpoints the endpoints; if empty, requests receive a 503 rather than a 404
+ * @param endpoints the endpoints. If there are none, the application keeps its routes, and requests receive a 503
  * @param connection how to connect to the endpoints
  * @param health how to detect failing endpoints
  * @param queue the concurrency limit and request queue

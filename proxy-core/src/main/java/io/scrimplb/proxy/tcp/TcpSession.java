@@ -47,8 +47,9 @@ public final class TcpSession extends SweepableHandler implements ByteRelay.Even
     private static final Logger log = LoggerFactory.getLogger(TcpSession.class);
 
     /**
-     * A session counts as "short" if the client downloads at most 64 KiB. Clients that open many sessions at once are
-     * throttled, but each completed short session eases the throttling.
+     * Maximum number of bytes that a client may download in a session for it to count as short. The proxy delays a
+     * client that opens many sessions at once, because large downloads use a lot of buffer memory. Short sessions are
+     * harmless, so completing one lets the client open further sessions without that delay.
      */
     private static final int SHORT_SESSION_BYTES = 64 * 1024;
 
@@ -262,8 +263,8 @@ public final class TcpSession extends SweepableHandler implements ByteRelay.Even
                 endpointAddress = endpoint.address();
                 connectNanos = loop.now() - first.begunNanos();
                 attempt.connected(endpoint, connectNanos);
-                // Store the attempt that succeeded. Attempts can run in parallel, so 'connecting' may currently hold a
-                // different attempt.
+                // Make 'connecting' refer to the channel that has just connected. The field holds the most recently
+                // started attempt, which may be a parallel attempt to another endpoint.
                 connecting = ctx.newSucceededFuture();
                 try {
                     join(client, ctx.channel());
@@ -476,7 +477,8 @@ public final class TcpSession extends SweepableHandler implements ByteRelay.Even
             }
             account(cause);
         } finally {
-            // Release the session even after an exception. Otherwise it would count as active forever.
+            // Remove this session from the counts of active sessions even if the code above throws. Nothing else would
+            // remove it later.
             attempt.end(connectNanos < 0 ? Outcome.ABANDONED : Outcome.ANSWERED);
             attempt.reset();
             if (ticket != null) {

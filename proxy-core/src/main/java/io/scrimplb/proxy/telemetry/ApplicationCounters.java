@@ -113,8 +113,8 @@ public final class ApplicationCounters {
     }
 
     /**
-     * Returns the number of client requests on all listeners. A long-running request and its bytes are counted before
-     * it ends.
+     * Returns the number of client requests on all listeners, including long-running requests that are still in
+     * progress.
      */
     public long requests() {
         return usage.sum(REQUESTS);

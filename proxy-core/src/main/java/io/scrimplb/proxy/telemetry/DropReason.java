@@ -10,8 +10,9 @@ public enum DropReason {
     /** The datagram does not belong to an open QUIC connection. */
     NO_CONNECTION("no-connection"),
     /**
-     * The sender is not allowed: it is a blocked client, an endpoint or the proxy itself. Also used when a QUIC
-     * datagram may not be sent to an unvalidated address.
+     * An incoming datagram was sent by a blocked client, or reached a client-facing port from an endpoint or from the
+     * proxy itself. Also used for an outgoing QUIC datagram that may not be sent because its destination has not been
+     * validated.
      */
     REFUSED("refused"),
     /** The datagram would start a new UDP flow or QUIC connection, but a limit has been reached. */

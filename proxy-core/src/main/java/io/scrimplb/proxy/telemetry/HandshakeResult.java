@@ -13,7 +13,10 @@ public enum HandshakeResult {
     NO_CERTIFICATE("no-certificate"),
     /** The client offers only application protocols that the proxy does not speak (ALPN). */
     NO_PROTOCOL("no-protocol"),
-    /** No common version, cipher or group, or the client refused the certificate. */
+    /**
+     * The client and the proxy have no TLS version, cipher or key exchange group in common, or the client rejected the
+     * proxy's certificate.
+     */
     REFUSED("refused"),
     /** The client closed the connection during the handshake. */
     ABORTED("aborted"),

@@ -1,8 +1,8 @@
 package io.scrimplb.proxy.telemetry;
 
 /**
- * The time window for recent statistics. Time is divided into equal periods, and the window spans the current period
- * and the previous period. The event loops update the statistics directly, so no sampling thread is needed.
+ * The time window for recent statistics. Time is divided into equal periods. The window consists of the previous period
+ * and the elapsed part of the current one, so its length varies between one and two periods.
  */
 public enum RecentPeriod {
     /** For rates: the last 4 to 9 seconds. */

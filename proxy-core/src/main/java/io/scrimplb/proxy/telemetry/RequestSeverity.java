@@ -13,8 +13,8 @@ public enum RequestSeverity {
     private static final int SERVER_ERROR = 500;
 
     /**
-     * Classifies a finished request. Errors that are the client's doing, such as an abort, do not count as failures by
-     * themselves.
+     * Classifies a finished request. It counts as failed if the status is 500 or higher, or if there was an error that
+     * the client did not cause.
      *
      * @param status the response status, or 0 if there was no response
      * @param error the error, or null on success

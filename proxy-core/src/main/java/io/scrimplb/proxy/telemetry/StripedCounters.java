@@ -124,7 +124,8 @@ public final class StripedCounters {
         for (int first = 0; first < row.length; first += stripe) {
             int mark = markOf(first, period - 1);
             if ((long) CELL.getAcquire(row, mark) != period - 1) {
-                // Nothing was counted in the previous period, so use the checkpoint of the current period.
+                // This event loop has no checkpoint for the previous period, because it counted nothing then. Measure
+                // from its checkpoint for the current period instead.
                 mark = markOf(first, period);
                 if ((long) CELL.getAcquire(row, mark) != period) {
                     continue;

@@ -22,8 +22,8 @@ public record UpstreamCondition(String application, int waiting, List<OfEndpoint
      * @param backend the endpoint's address, as in the {@code backend} metric label
      * @param inFlight the number of requests and sessions in flight
      * @param facts the reasons to avoid the endpoint, each with its start time; empty if there are none
-     * @param stopped whether the application has stopped or is stopping. Being suspected or returning errors does not
-     *     count
+     * @param stopped whether the application at this endpoint has stopped or is stopping. False if it merely returns
+     *     errors, or if its machine is only suspected of having failed
      */
     public record OfEndpoint(
             String member, String backend, int inFlight, Map<EndpointFact, Instant> facts, boolean stopped) {}

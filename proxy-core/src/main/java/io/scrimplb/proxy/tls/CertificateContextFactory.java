@@ -103,11 +103,12 @@ final class CertificateContextFactory {
     }
 
     /**
-     * A trust manager that checks only the size of a client's certificate chain. Each application has its own CAs, so
-     * {@link ClientCertificate} validates the chain later, when a request has been routed.
+     * A trust manager that postpones the validation of client certificates. Each application has its own CAs, and the
+     * application is not yet known during the TLS handshake. The handshake therefore checks only the size of the chain,
+     * and {@link ClientCertificate} validates it once a request has been routed.
      *
-     * <p>Contexts that never request client certificates also use this class, to avoid the cost of loading the JDK's
-     * default CAs.
+     * <p>TLS contexts that never request client certificates use this class as a placeholder, because the JDK's default
+     * trust manager would waste time loading its CAs.
      */
     static final class DeferredTrust implements X509TrustManager {
         @Override

@@ -6,8 +6,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Selects the server certificate for a client. Immutable, but certificates can be released; see {@link
- * ServerCertificate}.
+ * Selects the server certificate for a client. The table is immutable. Its certificates may be released once they are
+ * no longer configured; see {@link ServerCertificate}.
  *
  * <p>For {@code www.example.com}, the table tries that name, then {@code *.example.com} (RFC 6125, 6.4.3), and then the
  * default. The default is the first configured certificate. Certificates that the client does not support are skipped.
@@ -75,8 +75,9 @@ public final class CertificateTable {
         }
         first = certificates.isEmpty() ? null : certificates.get(0);
         for (ServerCertificate certificate : certificates) {
-            // The first certificate is the default. Also include any certificate that shares a name with it, so that
-            // both EC and RSA clients can be served.
+            // Collect the defaults, for clients that ask for an unknown host. The default site is that of the first
+            // certificate. It may have both an EC and an RSA certificate, so take every certificate that shares a name
+            // with the first.
             if (certificate == first || sharesName(certificate, certificates.get(0))) {
                 fallback = fallback.with(certificate);
             }
@@ -96,8 +97,9 @@ public final class CertificateTable {
     }
 
     /**
-     * Returns the certificate to present to a client, or null if the table is empty. If no candidate suits the client,
-     * this returns the first certificate anyway, so that the handshake fails with a proper TLS alert.
+     * Returns the certificate to present to a client, or null if the table is empty. Tries an exact match for the
+     * requested host, then a wildcard, then the default, skipping certificates that the client does not support. If
+     * none is left, returns the first certificate, so that the TLS engine can reject the handshake with a proper alert.
      */
     public @Nullable ServerCertificate find(ClientHello hello) {
         String name = hello.serverName();

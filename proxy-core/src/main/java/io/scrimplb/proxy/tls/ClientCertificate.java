@@ -16,8 +16,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The certificate chain, if any, that a client presented on one connection. Not thread-safe.
  *
- * <p>The handshake proves only that the client holds the private key. Applications trust different CAs, so {@link
- * #isTrustedBy} must be called for each request.
+ * <p>The TLS handshake proves that the client holds the private key, but does not check who issued the certificate.
+ * Requests on one connection may go to applications that trust different CAs, so {@link #isTrustedBy} must be called
+ * for each request.
  */
 public final class ClientCertificate {
     /** Maximum number of certificates in a client's chain. A longer chain fails the handshake. */
@@ -68,9 +69,9 @@ public final class ClientCertificate {
     }
 
     /**
-     * Returns whether the certificate may be used for a request to {@code host}. A connection can carry requests for
-     * several hosts, but the certificate counts only for the server name in the TLS handshake. Without a server name,
-     * it counts for every host.
+     * Returns whether this client certificate applies to a request for {@code host}. If the client sent a server name
+     * in the TLS handshake, the certificate applies only to that host, even if the connection is reused for others. If
+     * the client sent no name, it applies to any host.
      */
     public boolean isFor(String host) {
         return serverName == null || serverName.equalsIgnoreCase(host);

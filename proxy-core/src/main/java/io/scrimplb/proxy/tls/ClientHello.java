@@ -5,11 +5,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The ClientHello fields that the proxy needs (RFC 8446, 4.1.2; RFC 5246, 7.4.1.2). Other fields and GREASE values (RFC
- * 8701) are left to the TLS engine. Lists keep the client's order.
+ * The ClientHello fields that the proxy needs (RFC 8446, 4.1.2; RFC 5246, 7.4.1.2). Lists keep the client's order. The
+ * proxy does not act on the dummy GREASE values (RFC 8701) that clients may send.
  *
- * @param serverName the requested host, in lower case and without a trailing dot. Null if absent or invalid. IP
- *     addresses are invalid here (RFC 6066, 3)
+ * @param serverName the requested host name, in lower case and without a trailing dot. Null if the client sent no name,
+ *     an invalid name or an IP address (forbidden by RFC 6066, 3)
  * @param protocols the offered application protocols (RFC 7301); may be empty
  * @param version13 whether TLS 1.3 is offered
  * @param cipherSuites the cipher suite codes

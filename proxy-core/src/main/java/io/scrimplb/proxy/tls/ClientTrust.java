@@ -17,8 +17,10 @@ import javax.security.auth.x500.X500Principal;
 /**
  * Validates client certificates against an application's trusted CAs. Thread-safe.
  *
- * <p>Validation runs on the event loop, so it must be cheap. This class builds the certification path with only a few
- * signature checks, and never uses an untrusted key. The JDK then validates the path (RFC 5280, 6).
+ * <p>Validation runs on the event loop, so a client must not be able to make it slow by sending many certificates or an
+ * expensive key. This class therefore builds the certification path itself. It checks only a few signatures, using only
+ * keys that it has already traced to a trusted CA. The finished path is passed to the JDK for full validation (RFC
+ * 5280, 6).
  */
 public final class ClientTrust {
     /**
@@ -62,8 +64,9 @@ public final class ClientTrust {
     }
 
     /**
-     * Returns whether a certificate is a CA certificate. X.509 version 1 has no CA flag, so for that version we require
-     * a self-issued certificate. (The JDK would accept any trusted version 1 certificate as a CA.)
+     * Returns whether a certificate is a CA certificate. X.509 version 1 has no CA flag, so the JDK lets any trusted
+     * version 1 certificate act as a CA. This method is stricter, and accepts one only if it is self-issued, as a root
+     * CA's is.
      */
     private static boolean isAuthority(X509Certificate one) {
         return one.getBasicConstraints() >= 0
@@ -101,10 +104,11 @@ public final class ClientTrust {
     }
 
     /**
-     * Builds the certification path from a client's certificate to a trusted CA, and returns the CA. Signatures are
-     * verified from the CA downward, so an attacker cannot waste CPU time with an untrusted key.
+     * Builds the certification path from a client's certificate to a trusted CA, and returns the CA. An attacker could
+     * send a key that makes signature checks very slow. The checks therefore start at the CA, so that a key is used
+     * only after its own certificate has been verified.
      *
-     * @param path a list containing the client's certificate. This method appends the intermediates
+     * @param path initially holds only the client's certificate; this method appends the intermediates
      * @param chain the certificates that the client sent
      */
     private X509Certificate complete(List<X509Certificate> path, X509Certificate[] chain) throws CertificateException {

@@ -16,8 +16,8 @@ import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The compiled TLS part of a spec. Instances are immutable, and each reuses the unchanged certificates of its
- * predecessor. Callers must hold the proxy's lock.
+ * The TLS part of a proxy spec, compiled into certificates that are ready for use. A configuration change creates a new
+ * instance, which shares the unchanged certificates with the old one. Callers must hold the proxy's lock.
  */
 public final class CompiledTls {
     /**
@@ -170,8 +170,8 @@ public final class CompiledTls {
         List<ServerCertificate> staying = next.all();
         List<ServerCertificate> gone = new ArrayList<>();
         for (ServerCertificate one : all()) {
-            // contains() compares by identity. If a certificate was recompiled, its old instance is reported as
-            // removed.
+            // contains() compares by identity, as intended. If next has a new object for the same certificate, the old
+            // object still has to be released.
             if (!staying.contains(one)) {
                 gone.add(one);
             }

@@ -52,8 +52,9 @@ public final class EndpointTls {
             protected void initChannel(Channel channel) {
                 String host = serverName.orElseGet(() -> address.getAddress().getHostAddress());
                 SslContext context = http1 == null ? contexts.http1() : contexts.any();
-                // TLS sessions are cached by host and port. Pass a made-up port derived from the endpoint's address, so
-                // that endpoints with the same server name do not share cached sessions.
+                // The port argument is not used for connecting, only as part of the TLS session cache key. Pass a hash
+                // of the endpoint's address, so that different endpoints with the same server name and port do not
+                // share sessions.
                 SslHandler engine = context.newHandler(channel.alloc(), host, 1 + (address.hashCode() & 0x7fff_fffe));
                 engine.setHandshakeTimeoutMillis(0);
                 TlsRecordDecoder records = new TlsRecordDecoder();

@@ -14,8 +14,9 @@ import org.jspecify.annotations.Nullable;
  * The TLS contexts of a QUIC port, one per certificate. QUIC uses the same certificates as TCP. Contexts are created on
  * first use and freed on garbage collection. Early data is disabled because it can be replayed (RFC 8470). Thread-safe.
  *
- * <p>The server name selects a context, but key exchange and session tickets always use the default context. All
- * contexts must therefore have the same settings.
+ * <p>A handshake starts with the default certificate's context, and switches to another once the client has named a
+ * host. The switch changes the certificate, but not the settings for key exchange and session tickets. All contexts
+ * must therefore have the same settings.
  */
 public final class QuicContexts {
     /** The application protocol of HTTP/3 (RFC 9114, 3.1). */
@@ -53,8 +54,8 @@ public final class QuicContexts {
 
     private @Nullable QuicSslContext context(String host) {
         CertificateTable table = certificates.get();
-        // Select the certificate as if the client were a typical browser, because Netty does not expose the real
-        // ClientHello. This may select an EC certificate, which every QUIC client supports.
+        // The choice of certificate depends on the algorithms in the ClientHello, which Netty does not expose for QUIC.
+        // Assume those of a typical browser. That is safe, because every QUIC client supports EC certificates.
         ServerCertificate certificate = table.find(ClientHello.ofBrowser(host));
         if (certificate == null) {
             return null;

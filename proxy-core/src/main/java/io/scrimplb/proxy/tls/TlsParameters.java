@@ -10,9 +10,9 @@ import io.netty.handler.ssl.SupportedCipherSuiteFilter;
 import java.util.List;
 
 /**
- * Protocol versions, cipher suites and groups for every TLS connection: Mozilla's "intermediate" configuration, version 5.7,
- * without finite-field Diffie-Hellman. All suites have authenticated encryption and forward secrecy, so a weak choice cannot be
- * configured.
+ * The fixed protocol versions, cipher suites and key exchange groups of every TLS connection. They follow Mozilla's
+ * "intermediate" configuration, version 5.7, but omit finite-field Diffie-Hellman. All the suites provide authenticated
+ * encryption and forward secrecy.
  */
 final class TlsParameters {
     private static final String[] VERSIONS = {"TLSv1.3", "TLSv1.2"};

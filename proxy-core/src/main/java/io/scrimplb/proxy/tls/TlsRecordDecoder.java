@@ -31,9 +31,10 @@ public final class TlsRecordDecoder extends ChannelInboundHandlerAdapter impleme
     private boolean noHandshakes;
 
     /**
-     * Records that the handshake is complete.
+     * Records that the handshake is complete. If the connection uses TLS 1.2, any later handshake record is an attempt
+     * to renegotiate, and makes this decoder close the connection.
      *
-     * @param version the negotiated version; in TLS 1.2, any further handshake record is a renegotiation
+     * @param version the negotiated TLS version
      */
     public void established(String version) {
         noHandshakes = "TLSv1.2".equals(version);

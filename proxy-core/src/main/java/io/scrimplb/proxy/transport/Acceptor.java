@@ -22,8 +22,8 @@ final class Acceptor extends ChannelInboundHandlerAdapter {
     private static final Logger log = LoggerFactory.getLogger(Acceptor.class);
 
     /**
-     * Before closing a listening socket, the acceptor tries to empty its backlog. The backlog counts as empty once no
-     * connection has arrived within this interval.
+     * How long a listening socket that is about to be closed must go without a new connection. Until then, the acceptor
+     * keeps accepting, because closing the socket would reset any connections still queued in the kernel.
      */
     private static final long QUIET_MILLIS = 1;
 
@@ -37,10 +37,9 @@ final class Acceptor extends ChannelInboundHandlerAdapter {
     private static final long FAILURE_PAUSE_MILLIS = 1_000;
 
     /**
-     * The event loop counts as busy if it takes longer than this to return to the listening socket.
-     *
-     * <p>A busy loop accepts connections in batches, so that new clients do not pile up. Other loops accept one
-     * connection at a time, which saves a system call.
+     * If more than this time passes between two rounds of accepting connections, the event loop is assumed to be busy.
+     * It then accepts a batch of connections per round, so that new clients do not pile up. Otherwise it accepts one
+     * per round, which saves the system call that checks for more.
      */
     private static final long SHORT_TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
@@ -62,8 +61,8 @@ final class Acceptor extends ChannelInboundHandlerAdapter {
     /**
      * Creates the acceptor for one listening socket.
      *
-     * @param slackDivisor how unevenly connections may be spread over the event loops. For example, 8 lets this loop
-     *     have about 1/8 more connections than another loop. Use 0 for an even spread
+     * @param slackDivisor with a value of n, this event loop keeps new connections until it has about 1/n more than
+     *     another loop, and then passes them on. The special value 0 spreads connections evenly
      * @param connections creates the first handler of a new connection; its argument is the connection's loop
      */
     Acceptor(Loop own, List<Loop> loops, int slackDivisor, Function<Loop, ChannelHandler> connections) {
@@ -92,7 +91,8 @@ final class Acceptor extends ChannelInboundHandlerAdapter {
                 }
             });
         } catch (RuntimeException e) {
-            // Decrement the connection count here, because the close listener of an unregistered channel never runs.
+            // Undo connectionOpened(). The close listener normally does that, but it will never run, because the
+            // channel was not registered with an event loop.
             loop.connectionClosed();
             dropped(connection, e);
         }

@@ -23,9 +23,10 @@ public interface BoundPort {
     void accept();
 
     /**
-     * Starts refusing new connections.
+     * Starts refusing new connections, in preparation for closing the port.
      *
-     * @return whether the caller should wait briefly for pending handshakes before closing the port
+     * @return true if TCP handshakes may still be in progress, in which case the caller should wait briefly before
+     *     closing
      */
     boolean refuseNew();
 

@@ -25,9 +25,7 @@ import org.slf4j.LoggerFactory;
 public final class ByteRelay implements Sweepable {
     /** Receives events of a relay, on its event loop. */
     public interface Events {
-        /**
-         * Ignores all events. Used behind a load balancer that already counts the bytes and closes idle connections.
-         */
+        /** Ignores all events. Used when the relay's client is a load balancer, which counts the traffic itself. */
         Events UNCOUNTED = new Events() {
             @Override
             public void received(int bytes) {}
@@ -52,8 +50,8 @@ public final class ByteRelay implements Sweepable {
         default void lasts(long nowNanos) {}
 
         /**
-         * Tests the client address that a trusted proxy reported for this session. Returns false if there is no such
-         * address.
+         * If this session came through a trusted proxy, returns whether the original client's address matches {@code
+         * clients}. Otherwise returns false.
          */
         default boolean isForwardedFor(Predicate<InetAddress> clients) {
             return false;
@@ -150,8 +148,8 @@ public final class ByteRelay implements Sweepable {
     public void start(ByteBuf fromClient, ByteBuf fromEndpoint) {
         watch.restart(System.nanoTime());
         if (events == Events.UNCOUNTED) {
-            // The client is a load balancer, so exempt it from the per-client memory limit. The load balancer already
-            // limits the real clients.
+            // This connection comes from another load balancer and carries traffic on behalf of its clients. That load
+            // balancer limits each of them, so do not apply our per-client memory limit to its address.
             ClientAddresses.markShared(client);
         }
         loop.addToSweep(this);
@@ -214,9 +212,10 @@ public final class ByteRelay implements Sweepable {
             events.lasts(nowNanos);
             clientSide.sweep();
             endpointSide.sweep();
-            // After a peer has half-closed, the kernel no longer reports its resets. The peer could vanish unnoticed,
-            // so use a shorter idle timeout. Do not shorten it while the client is a connected load balancer, which
-            // enforces its own timeouts. That load balancer may still be delivering a paused download.
+            // Once a peer has half-closed, the kernel no longer reports its resets, so it could vanish unnoticed.
+            // Half-closed relays therefore get a shorter idle timeout. The exception is when our client is a load
+            // balancer whose side is still open: it enforces its own timeouts, and may be waiting for a user to resume
+            // a download.
             boolean supervised = idleNanos == Long.MAX_VALUE && clientSide.isInputOpen();
             long allowed = openInputs < 2 && !supervised ? Math.min(idleNanos, HALF_CLOSED_NANOS) : idleNanos;
             if (watch.still(0, nowNanos) > allowed) {
@@ -224,7 +223,8 @@ public final class ByteRelay implements Sweepable {
             }
             return;
         }
-        // The relay has ended but is still flushing data. Reset both channels if the flush stops making progress.
+        // The relay is closing and only has buffered data left to send. Reset both channels if sending makes no
+        // progress for too long.
         long mark = LingeringClose.pendingMark(client) * 31 + LingeringClose.pendingMark(endpoint);
         long still = watch.still(mark, nowNanos);
         if (still > FLUSH_STALL_NANOS) {
@@ -281,7 +281,10 @@ public final class ByteRelay implements Sweepable {
         }
     }
 
-    /** Does nothing, because a session continues during a drain until the client or the endpoint ends it. */
+    /**
+     * Does nothing. A relay does not understand the bytes that it copies, so it cannot pick a safe moment to close. It
+     * runs until the client or the endpoint ends the session.
+     */
     @Override
     public void drain() {}
 
@@ -351,7 +354,8 @@ public final class ByteRelay implements Sweepable {
     /** Records that a side has half-closed, and ends the relay if both have. Returns whether the relay has ended. */
     boolean lastInputEnded(RelaySide side) {
         if (side == endpointSide) {
-            // Stop tracking the download's socket memory, because all of the endpoint's data has been read.
+            // The endpoint has finished sending and all its data has been read, so stop accounting for the memory in
+            // its socket's receive buffer.
             download.end();
         }
         openInputs--;

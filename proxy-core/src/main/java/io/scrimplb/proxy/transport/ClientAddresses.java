@@ -10,10 +10,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * The addresses of a client connection. They come from the PROXY header if there is one, and otherwise from the socket.
  *
- * @param client the client's address, or null if the connection was reset too early
+ * @param client the client's address, or null if the connection was reset before the address could be read
  * @param local the address that the client connected to; may also be null
- * @param anonymous true if a proxy opened the connection without identifying its client. The client address is then the
- *     proxy's address, but the request headers must not be trusted
+ * @param anonymous true if the connection comes from another proxy that did not identify its client. {@code client} is
+ *     then that proxy's address. Even if the address is trusted, the request headers must not be, since the unknown
+ *     client may have written them
  */
 public record ClientAddresses(
         @Nullable InetSocketAddress client, @Nullable InetSocketAddress local, boolean anonymous) {
@@ -106,7 +107,10 @@ public record ClientAddresses(
         channel.attr(OWNER).set(owner);
     }
 
-    /** Returns the owner of a channel's memory, which by default is its client key. */
+    /**
+     * Returns the key under which a channel's memory use is counted. This is the object passed to {@code
+     * setMemoryOwner}, if any, and otherwise a key derived from the client's address.
+     */
     static Object memoryOwner(@Nullable Channel channel) {
         return channel != null && channel.hasAttr(OWNER) ? channel.attr(OWNER).get() : clientKey(channel);
     }
@@ -125,17 +129,17 @@ public record ClientAddresses(
     }
 
     /**
-     * Returns whether the channel carries many clients' traffic; see {@link #markShared}. This becomes false if a PROXY
-     * header identifies a single client.
+     * Returns whether the channel is marked as carrying many clients' traffic; see {@link #markShared}. The mark is
+     * removed if a PROXY header arrives and shows that the connection belongs to a single client.
      */
     public static boolean isShared(Channel channel) {
         return channel.hasAttr(SHARED) && channel.attr(SHARED).get();
     }
 
     /**
-     * Returns whether many clients might share this channel's address. This is true for channels {@linkplain #isShared
-     * marked as shared}. It is also true for local and private addresses, which may belong to Docker's userland proxy
-     * or a tunnel.
+     * Returns whether many clients might be hidden behind this channel's remote address. This is true for channels
+     * {@linkplain #isShared marked as shared}. It is also true if the address is private or this machine's own, because
+     * relays such as Docker's userland proxy make all clients appear to come from such an address.
      */
     public static boolean mayBeShared(Channel channel) {
         return isShared(channel) || of(channel).isNearby();

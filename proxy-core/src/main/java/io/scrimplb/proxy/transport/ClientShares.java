@@ -10,9 +10,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Limits how much kernel memory one client's stalled transfers may use. Applies to all protocols. The normal limit is
- * {@link MemoryBudget#CLIENT_SHARE_BYTES}, and the hard limit is {@link MemoryBudget#CLIENT_CEILING_BYTES}. Clients are
- * identified by {@link ClientAddresses#clientKey}.
+ * Limits how much kernel memory one client's stalled transfers may use, over all protocols. The soft limit is {@link
+ * MemoryBudget#CLIENT_SHARE_BYTES}. A client that also exceeds {@link MemoryBudget#CLIENT_CEILING_BYTES} loses
+ * connections immediately and is blocked for a while. Clients are identified by {@link ClientAddresses#clientKey}.
  *
  * <p>Each event loop runs its own instance. A client may have connections on several loops, so the instances share
  * their per-client totals.
@@ -112,8 +112,9 @@ public final class ClientShares {
             if (all.ceilingBytes() > MemoryBudget.CLIENT_CEILING_BYTES) {
                 budget.refused().add(client, nowNanos);
             }
-            // Check whether the client exceeded its hard limit recently. Its current usage could be misleadingly low,
-            // because another event loop may just have closed some of its connections.
+            // Use the shared list of clients that recently exceeded the hard limit, rather than the usage just
+            // measured. Another event loop may already have closed some of the client's connections, which would hide
+            // the excess from this loop.
             boolean overCeiling = budget.refused().contains(client);
             claims.sort(Comparator.comparingLong(claim -> claim.usage().blockedBytes(overCeiling)));
             long bytes = here.countedBytes(overCeiling);

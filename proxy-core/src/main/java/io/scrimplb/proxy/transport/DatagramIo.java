@@ -87,8 +87,9 @@ public final class DatagramIo {
     }
 
     /**
-     * Sends an empty datagram. The JDK cannot do this on a connected socket, so this method uses a temporary socket
-     * with the same local address. Replies still reach the connected socket.
+     * Sends an empty datagram to the peer of {@code connected}. The JDK cannot do this on a connected socket, so a
+     * temporary, unconnected socket sends it. That socket binds to the same local address and port, so the peer's
+     * replies reach {@code connected}.
      */
     private static void sendEmpty(java.nio.channels.DatagramChannel connected) throws IOException {
         connected.setOption(StandardSocketOptions.SO_REUSEADDR, true);

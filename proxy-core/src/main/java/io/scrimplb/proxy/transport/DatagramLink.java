@@ -72,7 +72,9 @@ public final class DatagramLink extends ChannelInboundHandlerAdapter {
     /**
      * Attaches this link to the socket or tunnel stream that will carry its datagrams.
      *
-     * @param links the open links by source address. This link adds itself while it has an open socket on this host
+     * @param links a shared index of links, keyed by the address of the UDP socket that sends to the endpoint. This
+     *     link keeps itself in the index while that socket is open, unless the socket is on another host at the far end
+     *     of a tunnel
      */
     void use(Channel carrying, Map<InetSocketAddress, DatagramLink> links) {
         channel = carrying;

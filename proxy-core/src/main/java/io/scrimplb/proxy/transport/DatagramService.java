@@ -26,10 +26,11 @@ public interface DatagramService {
 
     /**
      * Imports the port's state from the previous process, and takes ownership of its file descriptors. Called before
-     * reading starts.
+     * reading starts. Also called when this process resumes reading after it has failed to hand the port over to a
+     * successor.
      *
-     * @param before the result of {@link #handOver} in the previous process. Equals {@link DatagramState#NONE} if the
-     *     previous process died or our own handover failed
+     * @param before the result of {@link #handOver} in the previous process, or {@link DatagramState#NONE} if that
+     *     process died or this process is only resuming
      */
     void takeOver(DatagramState before);
 

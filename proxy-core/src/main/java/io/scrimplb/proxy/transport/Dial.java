@@ -10,8 +10,9 @@ import org.jspecify.annotations.Nullable;
  *
  * @param timeout the connect timeout
  * @param header the PROXY header to send first, or null
- * @param local the directory or Unix socket to connect to, or null. It is never derived from the address, because any
- *     application could announce that address
+ * @param local the local Unix socket or directory of static files that the endpoint stands for, or null. It is passed
+ *     explicitly for security: if it were looked up by address, another application could gain access to it by
+ *     announcing the same address
  */
 @SuppressWarnings("ArrayRecordComponent") // Never compared.
 public record Dial(

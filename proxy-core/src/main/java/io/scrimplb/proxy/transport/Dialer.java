@@ -68,8 +68,9 @@ public final class Dialer implements LocalEndpoint.Finder {
         GOING_AWAY,
 
         /**
-         * Stale bytes from before the current request are about to arrive. They were still in the tunnel when the
-         * connection was reused. The connection closes after delivering them.
+         * The bytes that follow are not the response to the current request. The endpoint sent them earlier, and they
+         * were still travelling through the tunnel when the connection was reused. The connection closes after
+         * delivering them.
          */
         EARLIER_INPUT
     }
@@ -149,11 +150,12 @@ public final class Dialer implements LocalEndpoint.Finder {
     }
 
     /**
-     * Connects to an endpoint.
+     * Starts connecting to an endpoint.
      *
      * @param handler the handler of the new channel
      * @param failed called on the loop with the cause if connecting fails
-     * @return the attempt, or null for a Unix socket, which has no channel until it is connected
+     * @return the future of the connection attempt, or null if the endpoint is a Unix socket. Null does not mean
+     *     failure: a {@code ChannelFuture} needs a channel, and a Unix socket gets one only once it is connected
      */
     public @Nullable ChannelFuture connect(Loop loop, Dial dial, ChannelHandler handler, Consumer<Throwable> failed) {
         byte[] header = dial.header();
@@ -219,9 +221,11 @@ public final class Dialer implements LocalEndpoint.Finder {
     }
 
     /**
-     * Opens the link for a UDP flow. Must be called on the loop.
+     * Connects {@code link} to an endpoint, so that it can relay the datagrams of one UDP flow. Must be called on the
+     * given event loop.
      *
-     * @param flow a random flow ID; a tunnelled backend uses one socket for all links with the same ID
+     * @param flow a random ID for the flow, used only if the endpoint is reached through a tunnel. The backend at the
+     *     far end sends all datagrams with the same flow ID from the same socket
      */
     public void link(Loop loop, Dial dial, long flow, DatagramLink link) {
         InetSocketAddress endpoint = dial.endpoint();
@@ -271,8 +275,9 @@ public final class Dialer implements LocalEndpoint.Finder {
     }
 
     /**
-     * Returns whether a UDP endpoint is a forbidden admin address. The check can be expensive, so the result is cached.
-     * A stale result is safe, because datagrams cannot harm the admin server.
+     * Returns whether UDP traffic to an endpoint must be refused because its address is that of an admin server. The
+     * check can be expensive, so the result is cached. A stale result may let some datagrams through, which is harmless
+     * because admin servers listen only on TCP.
      */
     private boolean refusesFlows(InetSocketAddress endpoint, long nowNanos) {
         if (nowNanos - verdictsNanos >= VERDICT_NANOS) {
@@ -441,8 +446,8 @@ public final class Dialer implements LocalEndpoint.Finder {
         }
 
         /**
-         * Writes the PROXY header immediately if the channel is already connected. Waiting for {@code channelActive}
-         * would let a TLS handler start its handshake first.
+         * Writes the PROXY header now if the channel is already connected. The header must precede the TLS handshake,
+         * and on a connected channel a TLS handler starts the handshake as soon as it is added.
          */
         @Override
         public void handlerAdded(ChannelHandlerContext ctx) {

@@ -24,11 +24,11 @@ public final class EventLoops implements AutoCloseable {
             new WriteBufferWaterMark(ReceiveBuffer.BYTES, 2 * ReceiveBuffer.BYTES);
 
     /**
-     * The socket receive buffer size for {@linkplain ReceiveWindow fast transfers}. The kernel doubles it to 512 KB,
-     * enough for 400 Mbit/s at a 10 ms round trip.
+     * The socket receive buffer size to request for {@linkplain ReceiveWindow fast transfers}. Linux grants twice the
+     * requested size. The resulting 512 KB are enough for 400 Mbit/s at a 10 ms round trip.
      *
-     * <p>A larger value would cost process memory as well as kernel memory. When the sender half-closes, Netty's epoll
-     * transport reads all buffered data, even if reading is paused.
+     * <p>Be careful about raising it. When the sender half-closes, Netty's epoll transport copies the whole buffer into
+     * this process's memory, even if reading is paused.
      */
     public static final int RECEIVE_BUFFER_BYTES = 256 * 1024;
 

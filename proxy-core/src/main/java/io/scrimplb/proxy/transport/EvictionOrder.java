@@ -14,17 +14,17 @@ import java.util.concurrent.TimeUnit;
  * Selects the connections to close when an event loop is short of memory. Each step picks a client, and then one of its
  * connections.
  *
- * <p>The client is the largest memory user in the first non-empty group:
+ * <p>To pick the client, take the first of these groups that is not empty, and choose its largest memory user:
  *
  * <ol>
  * <li>Clients that hold more than a quarter of the used memory.
- * <li>Clients with idle or stalled connections, unless their memory use is below half the average. This catches
- * attackers with many addresses.
+ * <li>Clients that have idle or stalled connections and use at least half as much memory as the average client. This
+ * catches an attacker who stays out of the first group by using many addresses.
  * <li>All other clients.
  * </ol>
  *
- * <p>Idle and stalled connections are closed first. Otherwise, the highest score goes first, where score = memory ×
- * time without progress.
+ * <p>Among that client's connections, idle and stalled ones are closed first. Beyond that, connections are ranked by
+ * memory use multiplied by time without progress, highest first.
  *
  * <p>Based on "longest queue drop" (Suter et al. 1998). Times are {@link System#nanoTime()} values. Not thread-safe.
  */
@@ -42,8 +42,8 @@ final class EvictionOrder {
 
     /**
      * Time without progress after which a request counts as stalled. Stalled requests are among the first to be aborted
-     * when memory is short. The limit is generous, because even a steady download shows no progress while the kernel
-     * drains its send buffer.
+     * when memory is short. The time is long because a healthy download can look stalled: the proxy cannot write more
+     * until a slow client has read enough of what the kernel has already buffered.
      */
     private static final long STALLED_NANOS = TimeUnit.SECONDS.toNanos(10);
 
@@ -119,8 +119,10 @@ final class EvictionOrder {
     }
 
     /**
-     * Returns the largest busy connection that has the same owner as {@code victim}, or {@code victim} if there is none.
-     * Warnings name that connection's client, because an idle connection from a load balancer has no client.
+     * Chooses the connection whose client is named in the low-memory warning. {@code victim} itself may be an idle
+     * connection from a load balancer, which has no client to name. This method therefore looks at all connections
+     * whose memory is charged to the same client or site, and returns the busy one that uses the most. If none is busy,
+     * it returns {@code victim}.
      */
     Sweepable largestOfSameOwner(Sweepable victim) {
         Object owner = ClientAddresses.memoryOwner(victim.clientChannel());
@@ -147,7 +149,10 @@ final class EvictionOrder {
         long mark;
         long progressNanos;
 
-        /** When the connection last had nothing to send. Time before this point never counts as a stall. */
+        /**
+         * When the connection's buffers were last seen empty. The time for which buffered data has been stuck is
+         * measured from this point at the earliest, so that preceding idle time is not counted.
+         */
         long emptyNanos;
 
         long bytes;

@@ -45,8 +45,8 @@ public final class FailFastLoops extends MultiThreadIoEventLoopGroup {
         }
 
         /**
-         * Closes the loop's channels during shutdown. Netty would leave them open if the shutdown began while the loop
-         * was running tasks.
+         * Makes sure that the event loop's channels are closed on shutdown. Netty normally closes them itself, but
+         * skips that step if the shutdown begins while the loop is running tasks.
          */
         @Override
         protected boolean confirmShutdown() {

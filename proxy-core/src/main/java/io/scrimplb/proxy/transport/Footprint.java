@@ -15,7 +15,8 @@ public final class Footprint {
     public static final int SOCKET = 1_900;
 
     /**
-     * A TLS engine with its handlers. Two thirds of this is BoringSSL's native memory, which the JVM does not limit.
+     * The memory used by a TLS engine and its handlers, in bytes. BoringSSL allocates two thirds of it outside the
+     * JVM's memory limits.
      */
     public static final int TLS = 8_000;
 

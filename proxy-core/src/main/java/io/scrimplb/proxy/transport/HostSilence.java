@@ -13,8 +13,8 @@ import io.netty.channel.epoll.EpollTcpInfo;
  */
 public enum HostSilence {
     /**
-     * The host appears to be responding. Always reported for NIO sockets and tunnel streams, where we cannot observe
-     * acknowledgements.
+     * There is no sign of missing acknowledgements. Either the host is responding, or the connection is an NIO socket
+     * or a tunnel stream, for which we cannot tell.
      */
     NONE,
     /** Some acknowledgements are missing, possibly because of a short outage. */
@@ -25,8 +25,8 @@ public enum HostSilence {
     private static final int PROBE_SECONDS = 1;
 
     /**
-     * The number of unanswered keepalive probes after which the kernel closes the connection. We use the Linux maximum
-     * so that the proxy can decide for itself when to give up.
+     * The number of unanswered keepalive probes after which the kernel would close the connection. The proxy counts
+     * unanswered probes and decides for itself when to give up, so this is set to the highest value that Linux allows.
      */
     private static final int MAX_PROBES = 127;
 
@@ -44,12 +44,15 @@ public enum HostSilence {
     private static final int ANSWER_MILLIS = 500;
 
     /**
-     * The number of unanswered probes after which a paused client is considered disconnected. TCP window probes are up
-     * to 2 minutes apart.
+     * While a client is not reading its download, the kernel sends it TCP probes, up to 2 minutes apart. The client is
+     * considered disconnected once this many have gone unanswered.
      */
     private static final int LOST_CLIENT_PROBES = 3;
 
-    /** A paused client survives a network outage that is shorter than this. */
+    /**
+     * Minimum time without an acknowledgement before a client that has paused a download is considered gone. This lets
+     * the download survive a short network outage.
+     */
     private static final int CLIENT_OUTAGE_MILLIS = 45_000;
 
     /**
@@ -70,9 +73,11 @@ public enum HostSilence {
     }
 
     /**
-     * Returns whether a client has become unreachable during a paused download. The first call enables TCP keepalive.
-     * Without it, the kernel would not probe a client that pauses through HTTP/2 flow control. QUIC has its own idle
-     * timeout. Must be called on the connection's event loop.
+     * Returns whether a client has become unreachable during a paused download. Always returns false for QUIC, which
+     * detects this with its own idle timeout. Must be called on the connection's event loop.
+     *
+     * <p>The first call enables TCP keepalive. A download that is paused by HTTP/2 flow control sends no packets, so
+     * the kernel would otherwise never notice that the client is gone.
      */
     public static boolean isPausedClientGone(Channel connection) {
         TcpKeepAlive.USUAL.enable(connection);

@@ -8,28 +8,34 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Measures how much of a client connection's data is stuck in kernel buffers. Both the client's socket and its
- * dedicated endpoint sockets are measured. To save system calls, sockets are skipped if they are probably empty.
+ * Measures how much of a client connection's data is stuck in kernel buffers, so that a client cannot tie up memory for
+ * free by not reading. Covers the client's socket and the endpoint sockets used by this client alone. To save system
+ * calls, sockets are skipped if they are probably empty.
  *
- * <p>Data that keeps moving is not counted, because it costs an attacker bandwidth and cannot exceed the buffer sizes.
+ * <p>Data that keeps moving is not counted. Its amount is bounded by the buffer sizes, and an attacker would have to
+ * spend bandwidth to keep it moving.
  *
  * <p>Times are {@link System#nanoTime()} values. Runs on the connection's event loop.
  */
 final class KernelBacklog {
-    /** The time allowed for a socket to transfer a quarter of its queued data. A slower socket counts as "stuck". */
+    /**
+     * A socket is "stuck" if it has not transferred a quarter of its queued data within this time. Its data then counts
+     * against the client's normal memory limit.
+     */
     private static final long STUCK_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     /**
-     * The time allowed for a socket to transfer a quarter of its queued data before it counts as "stalled". It equals
-     * the interval between the event loop's periodic checks.
+     * A socket is "stalled" if it has not transferred a quarter of its queued data within this time, which is one
+     * interval of the event loop's periodic check. This is a quicker test than {@code STUCK_NANOS}, and is used for the
+     * client's hard memory limit.
      */
     private static final long STALLED_NANOS = TimeUnit.MILLISECONDS.toNanos(Loop.SWEEP_MILLIS);
 
     private static final int MOVED_PART = 4;
 
     /**
-     * The amount of data that a connection must transfer before its empty sockets are measured again. This threshold
-     * saves system calls on quiet connections.
+     * Measuring a socket's kernel queues costs system calls. If a connection's queues were empty last time, they are
+     * not measured again until the connection has transferred this many more bytes.
      */
     private static final int UNMEASURED_BYTES = 8 * 1024;
 
@@ -37,17 +43,18 @@ final class KernelBacklog {
      * Estimated number of bytes that pile up in an application's send buffer when a client stops reading. The proxy
      * cannot measure the real amount.
      *
-     * <p>These bytes count against the client's memory limit, because the application often runs on the proxy's
-     * machine.
+     * <p>The application often runs on the proxy's machine, where its buffers compete for the same memory. The proxy
+     * therefore counts these bytes against the client's memory limit.
      */
     static final int APPLICATION_BYTES = 600 * 1024;
 
     /**
-     * Estimated number of bytes in an application's send buffer when a fast download stalls, as measured with {@code ss
-     * -m}. Fast downloads buffer more data because they get a wider {@link ReceiveWindow}.
+     * Estimated number of bytes that pile up in an application's send buffer when a client stops reading a fast
+     * download. The value was measured with {@code ss -m}. It exceeds {@code APPLICATION_BYTES} because fast downloads
+     * get a wider {@link ReceiveWindow}.
      *
-     * <p>The estimate is used only if the client's socket is empty. Otherwise, the stall may be the network's fault
-     * rather than the client's.
+     * <p>If data is still queued in the socket to the client, a slow network may have caused the stall. The client is
+     * then charged only the lower estimate.
      */
     private static final int WIDE_APPLICATION_BYTES = 1400 * 1024;
 
@@ -58,16 +65,17 @@ final class KernelBacklog {
     static final int FULL_QUEUE_BYTES = 32 * 1024;
 
     /**
-     * How long a client may make no progress before it counts as stopped. The time allows for a brief mobile network
-     * outage. To make progress, the client must read at least {@link #READING_BYTES} bytes per pending response.
+     * A client counts as having stopped reading if, in this time, it reads fewer than {@link #READING_BYTES} bytes for
+     * each pending response. The time is long enough to ride out a brief mobile network outage.
      */
     private static final long STOPPED_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     private static final int READING_BYTES = 2 * 1024;
 
     /**
-     * Brief stalls are tolerated only after a client has read the first kilobyte. A client that has read less has
-     * probably never opened its flow-control window.
+     * A client normally counts as having stopped reading only after a stall of {@code STOPPED_NANOS}. If it has read
+     * fewer than this many bytes in total, it counts as stopped at once, because it has probably never opened its
+     * flow-control window.
      */
     private static final int FIRST_BYTES = 1024;
 
@@ -94,8 +102,9 @@ final class KernelBacklog {
     private long stuckBytes;
 
     /**
-     * The uploaded bytes that this process has not read yet, for example because its disk is slow. They are included in
-     * {@link #stuckBytes}. The client is not at fault, so these bytes count only against the overall budget.
+     * The part of {@link #stuckBytes} that is upload data which this process itself is slow to consume, for example
+     * because of a slow disk. The client is not at fault, so these bytes count against the process's overall memory
+     * budget but not against the client's limit.
      */
     private long localUploadBytes;
 
@@ -111,8 +120,8 @@ final class KernelBacklog {
     private boolean stopped;
 
     /**
-     * The connection's byte count at the previous periodic check, or -1 if no data was waiting for the client. A rising
-     * count shows that the client is still reading.
+     * The total number of bytes that the connection had transferred at the previous periodic check, or -1 if the client
+     * had nothing to read then. The next check compares against it to see whether the client is still reading.
      */
     private long transferredBytes = -1;
 
@@ -142,7 +151,10 @@ final class KernelBacklog {
         return backlog;
     }
 
-    /** Forces a measurement at the next sweep, even if the connection shows no progress. */
+    /**
+     * Makes the next periodic check measure this connection's sockets. It would otherwise skip them if they were last
+     * seen empty and little data has been transferred since.
+     */
     static void measureSoon(Channel client, long nowNanos) {
         create(client, nowNanos).queued = true;
     }
@@ -209,8 +221,9 @@ final class KernelBacklog {
      * Exempts this connection from the hard memory limit while the client keeps reading, so that a slow link is not
      * penalized.
      *
-     * <p>The exemption normally lasts until the next periodic check. A client with several pending responses gradually
-     * earns a longer exemption, which lets it survive a brief network outage.
+     * <p>Each periodic check that sees progress grants an exemption for one interval. If several responses are pending,
+     * and more data is therefore buffered, it grants two. The surplus accumulates up to a limit, and carries the client
+     * through a brief network outage.
      */
     private void observeReading(Channel client, long mark) {
         boolean measurable = KernelSocket.isAvailable(client);
@@ -219,8 +232,9 @@ final class KernelBacklog {
             excusedSweeps = 0;
             return;
         }
-        // Prefer the kernel's byte count. The "mark" parameter is less precise because it changes only on writes, which
-        // can be seconds apart on a slow link.
+        // To detect whether the client is reading, use the kernel's count of transferred bytes if available. The
+        // fallback, "mark", advances only when the proxy writes to the socket, which on a slow link may be seconds
+        // apart.
         long transferred = measurable ? KernelSocket.transferredBytes(client) : mark;
         excusedSweeps = Math.max(0, excusedSweeps - 1);
         if (transferredBytes >= 0 && transferred - transferredBytes >= READ_PER_SWEEP_BYTES) {
@@ -236,9 +250,10 @@ final class KernelBacklog {
     /**
      * Measures the data queued on one endpoint connection and adds it to this backlog.
      *
-     * @param connectionStalls whether the client connection is stalled; used as a fallback if the endpoint connection
-     *     cannot be measured
-     * @param lineIsFree whether the client's socket is empty. If so, the network is not causing a stall
+     * @param connectionStalls whether the client connection is stalled. If the endpoint connection cannot be measured,
+     *     it is assumed to be in the same state
+     * @param lineIsFree true if no data is queued in the socket to the client. A stall then cannot be due to a slow
+     *     network, which would leave data waiting there
      */
     private void addEndpoint(Channel endpoint, boolean connectionStalls, boolean lineIsFree, long nowNanos) {
         KernelSocket.Queues queues = KernelSocket.queues(endpoint);
@@ -260,7 +275,10 @@ final class KernelBacklog {
         }
     }
 
-    /** Counts the queues of one socket, and returns whether it is stalled. */
+    /**
+     * Returns whether a socket is stalled, meaning that its queued data has hardly moved for {@code STALLED_NANOS}. If
+     * that has lasted for {@code STUCK_NANOS}, also adds the data to {@code stuckBytes}.
+     */
     private boolean add(Channel socket, KernelSocket.Queues queues, long nowNanos) {
         long bytes = (long) queues.receiveBytes() + queues.sendBytes() + pipedBytes(socket);
         if (bytes == 0) {
@@ -300,28 +318,28 @@ final class KernelBacklog {
     }
 
     /**
-     * Returns the number of bytes that count against the client's normal memory limit. Data that is stuck in the
-     * proxy's sockets counts, except for {@link #localUploadBytes}. Once the client stops reading, an estimate for the
-     * applications' send buffers is added.
+     * Returns how many bytes in kernel buffers count against the client's normal (as opposed to hard) memory limit.
+     * These are the bytes stuck in the proxy's sockets, minus {@link #localUploadBytes}, for which the client is not to
+     * blame. If the client has stopped reading, responses also pile up in the applications' send buffers, so an
+     * estimate of those is added.
      */
     long shareBytes() {
         return stuckBytes - localUploadBytes + (stopped ? applicationBytes : 0);
     }
 
     /**
-     * Returns a conservative estimate of how many response bytes are buffered for the client. Unlike {@link
-     * #ceilingBytes()}, this includes responses that are still moving.
+     * Estimates how many response bytes are buffered for the client, erring on the low side. Unlike {@link
+     * #ceilingBytes()}, this counts them even while the client is still reading.
      */
     long waitingBytes() {
         return Math.max(stalledBytes, applicationBytes);
     }
 
     /**
-     * Returns the size of the client's stalled responses, which counts against the client's hard memory limit. The size
-     * includes data in the application's send buffers. Stalled uploads are excluded because they are not the client's
-     * fault.
-     *
-     * <p>Returns 0 while the client keeps reading, so that a slow link is not penalized.
+     * Returns the number of bytes that count against the client's hard memory limit. This is 0 while the client keeps
+     * reading, so that a slow link is not penalized. Otherwise it is the data buffered for the client's stalled
+     * responses, including an estimate for the applications' send buffers. Uploads never count, because a stalled
+     * upload is not the client's fault.
      */
     long ceilingBytes() {
         return excusedSweeps > 0 ? 0 : stalledBytes;

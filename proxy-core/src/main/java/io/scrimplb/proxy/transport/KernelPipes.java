@@ -23,8 +23,8 @@ public final class KernelPipes {
     private static final int MOST = 512;
 
     /**
-     * Sets the pipe limit to 1/16 of the file descriptor limit. A pipe needs two descriptors, so pipes use at most 1/8
-     * of all descriptors.
+     * One pipe is allowed for every this many file descriptors that the process may open. Each pipe uses two, which
+     * leaves the rest for connections and files.
      */
     private static final int DESCRIPTORS_A_PIPE = 16;
 

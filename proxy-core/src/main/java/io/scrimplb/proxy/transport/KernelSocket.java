@@ -17,21 +17,22 @@ import org.slf4j.LoggerFactory;
  */
 final class KernelSocket {
     /**
-     * Limits the unsent data in a socket's kernel buffer. Otherwise, a peer that stops reading could tie up 4 MB. Data
-     * in flight does not count, so the limit does not reduce throughput.
+     * Maximum amount of data that may wait in a socket's kernel buffer before being sent. Without it, a peer that stops
+     * reading could tie up 4 MB. Data that has been sent but not yet acknowledged does not count, so the limit does not
+     * reduce throughput.
      */
     private static final int MAX_UNSENT_BYTES = 64 * 1024;
 
     /**
-     * Replaces {@code MAX_UNSENT_BYTES} for new clients while memory is low. It saves memory at the cost of more system
-     * calls.
+     * The limit on unsent data in a socket's kernel buffer for clients that connect while memory is low. It is smaller
+     * than the usual {@code MAX_UNSENT_BYTES}, so sending a response takes less memory but more system calls.
      */
     private static final int SCARCE_UNSENT_BYTES = 4 * 1024;
 
     /**
-     * The TCP segment size for loopback connections, reduced from 64 KB to save memory. Linux sizes the send buffer
-     * according to the segment size. With this value, a stalled response occupies 0.6 MB instead of 4 MB. Throughput
-     * does not suffer, because the kernel batches segments.
+     * The maximum TCP segment size for loopback connections. Linux gives a socket with larger segments a larger send
+     * buffer. With the default of 64 KB, a response that nobody reads can occupy 4 MB; with this value, 0.6 MB. The
+     * smaller segments do not reduce throughput, because the kernel processes them in batches.
      */
     private static final int LOOPBACK_SEGMENT_BYTES = 7_000;
 

@@ -16,10 +16,11 @@ import org.jspecify.annotations.Nullable;
  * Closes a connection after its last response has been written.
  *
  * <p>Closing while the client is still sending would cause a TCP reset, which can destroy the response (RFC 9112, 9.6).
- * In that case, this handler first shuts down the output and discards input for a while.
+ * If the client may still be sending, this handler therefore first shuts down the output and discards input for a
+ * while.
  *
- * <p>The handler also waits until the kernel's send buffer is empty, because {@link MemoryBudget} cannot track the
- * buffers of closed sockets.
+ * <p>The handler also waits until the kernel's send buffer is empty. Unsent data would continue to occupy memory after
+ * the close, when {@link MemoryBudget} can no longer count it.
  */
 public final class LingeringClose extends SweepableHandler {
     /** How long to wait for more data from the client once our output is shut down. */
@@ -47,11 +48,14 @@ public final class LingeringClose extends SweepableHandler {
     }
 
     /**
-     * Closes a channel whose protocol handler has been removed. Must run on the event loop.
+     * Sends a channel's remaining output and then closes it. The caller must already have removed the protocol handler.
+     * Must run on the event loop.
      *
-     * @param lingers whether the client may still be sending
-     * @param stallNanos how long to wait for a client that is not reading
-     * @param mayPause decides whether to wait even longer, given the nanoseconds waited so far; null to never do so
+     * @param lingers true if the client may still be sending, in which case its input is discarded for a while before
+     *     closing
+     * @param stallNanos how long the client may go without reading before the output is given up
+     * @param mayPause can extend {@code stallNanos}: it is given the nanoseconds waited so far, and returns true to
+     *     keep waiting. Null for no extension
      */
     public static void of(
             Loop loop, Channel channel, boolean lingers, long stallNanos, @Nullable LongPredicate mayPause) {
@@ -116,8 +120,10 @@ public final class LingeringClose extends SweepableHandler {
      * <p>Buffers hold up to 64 KiB, so a very slow reader can also appear stalled.
      */
     public static long pendingMark(Channel channel) {
-        // Use the identity of the oldest queued buffer. Buffer recycling can hide progress, but rarely twice in a row.
-        // Do not use the queue size, which a client can change just by sending PINGs.
+        // Once a buffer has been sent, a different object is at the head of the queue, so use that object's identity.
+        // Netty recycles buffers, so two calls may see the same object despite progress, but this rarely happens twice
+        // in a row. The queue size would not work: a client that reads nothing can change it by sending PINGs, whose
+        // replies are queued.
         ChannelOutboundBuffer waiting = channel.unsafe().outboundBuffer();
         Object oldest = waiting == null ? null : waiting.current();
         return oldest == null ? -1 : System.identityHashCode(oldest);

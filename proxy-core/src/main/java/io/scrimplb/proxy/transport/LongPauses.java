@@ -4,15 +4,16 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Limits how many downloads may stay paused beyond the client idle timeout. All such downloads are aborted well before
- * memory, connections or file descriptors run out.
+ * Exempts a limited number of paused downloads from the client idle timeout. A download is paused when its client stops
+ * reading. When resources become scarce, the exemptions end and the downloads are aborted.
  *
- * <p>The downloads are recounted at every sweep (periodic timeout check), so nothing has to be released when a download
- * ends. Each event loop has its own instance, which also reads the other loops' latest counts.
+ * <p>An exemption lasts only until the next sweep (periodic timeout check), so it need not be released when a download
+ * ends. Each event loop has its own instance, which reads the other loops' latest counts to enforce a common limit.
  */
 final class LongPauses {
     /**
-     * Maximum number of paused downloads across all clients. This is a quarter of a small backend's connection limit.
+     * Maximum number of paused downloads across all clients. Each can tie up a connection to a backend, so the value is
+     * only a quarter of a small backend's connection limit.
      */
     static final int MAX_PAUSES = 512;
 
@@ -45,8 +46,8 @@ final class LongPauses {
 
     LongPauses(MemoryBudget budget) {
         this.budget = budget;
-        // The memory budget cannot measure the applications' send buffers. Limit their total size by limiting the
-        // number of paused downloads.
+        // A paused download ties up kernel memory in the application's socket send buffer, which the proxy cannot
+        // measure. Assume a fixed amount per download, and allow only as many as fit in the kernel memory budget.
         long affordable = budget.limit(MemoryBudget.Area.KERNEL) / KernelBacklog.APPLICATION_BYTES;
         this.maxPauses = Math.min(MAX_PAUSES, Math.min(affordable, FileLimit.OPEN_FILES / OPEN_FILES_PER_PAUSE));
     }

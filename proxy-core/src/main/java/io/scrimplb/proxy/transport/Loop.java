@@ -22,15 +22,16 @@ public final class Loop {
     public static final long SWEEP_MILLIS = 250;
 
     /**
-     * The delay above which the loop assumes that the process was paused, for example by garbage collection. Responses
-     * may have arrived during a pause, so the loop polls its sockets again before checking timeouts. The value is a
-     * third of the proxy's shortest timeout.
+     * If a timeout check starts more than this late, the process was probably paused, for example by garbage
+     * collection. Responses may have arrived during the pause, so the loop first polls its sockets again. The value is
+     * a third of the proxy's shortest timeout.
      */
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     /**
-     * Maximum number of socket polls before a timeout check. Without a limit, a constantly slow loop would postpone the
-     * check forever.
+     * Before checking timeouts, the loop polls its sockets for responses that have already arrived, and polls again if
+     * that took suspiciously long. This limits the number of polls, so that a loop that is always slow still checks its
+     * timeouts.
      */
     private static final int MAX_POLLS = 4;
 
@@ -261,8 +262,8 @@ public final class Loop {
     }
 
     /**
-     * Calls {@code listener} on this loop when a connection attempt finishes. A plain Netty listener would run on
-     * another thread if the socket could not be created.
+     * Calls {@code listener} on this loop's thread when a connection attempt finishes. Netty alone does not guarantee
+     * that: if the socket cannot even be created, it calls listeners on another thread.
      */
     public void listen(ChannelFuture connecting, Consumer<ChannelFuture> listener) {
         connecting.addListener(done -> {
@@ -282,10 +283,11 @@ public final class Loop {
     }
 
     /**
-     * Polls the sockets and then checks timeouts. Polling first avoids false timeouts when responses have arrived
-     * during a pause of this thread. To force a poll, the check is submitted to Netty as a scheduled task.
+     * Checks timeouts after Netty has polled the sockets. If this thread was paused, responses may be waiting unread,
+     * and checking first would time them out wrongly. The check is scheduled with zero delay, because Netty polls
+     * before it runs a newly scheduled task.
      *
-     * @param polls the maximum number of polls. Polling is repeated if the thread is paused again
+     * @param polls the maximum number of polls. Another poll is needed if the thread is paused during this one
      */
     private void sweepAfterPoll(int polls) {
         long before = System.nanoTime();

@@ -29,22 +29,23 @@ public final class MemoryBudget {
     }
 
     /**
-     * The per-client soft limit for data that is stuck in kernel buffers. It allows about ten paused downloads, and
-     * applies even when memory is plentiful.
+     * The soft limit on data that is stuck in kernel buffers because one client is not reading it. The limit is enough
+     * for about ten stalled downloads, and does not depend on how much memory is free.
      */
     public static final long CLIENT_SHARE_BYTES = 12L << 20;
 
     /**
      * The per-client hard limit for stalled response data, including data in the applications' send buffers.
      *
-     * <p>When a client exceeds it, the proxy immediately closes enough connections to get back under the soft limit.
-     * The client is also blocked for a while; see {@link #isRefused}.
+     * <p>When a client exceeds it, the proxy immediately closes that client's connections until its usage is below
+     * {@code CLIENT_SHARE_BYTES}, the soft limit. The client is also blocked for a while; see {@link #isRefused}.
      */
     public static final long CLIENT_CEILING_BYTES = 2 * CLIENT_SHARE_BYTES;
 
     /**
-     * The minimum memory allowance for one client's paused transfers; see {@link #maxPausedBytes}. A transfer pauses
-     * when the client cannot keep up. The allowance covers 64 downloads over a slow link.
+     * A transfer pauses when the client cannot keep up, and its data then waits in memory. {@link #maxPausedBytes}
+     * limits that memory per client. The limit is never lower than this value, which is enough for 64 downloads over a
+     * slow link.
      */
     private static final long MIN_PAUSED_BYTES = 88L << 20;
 
@@ -54,7 +55,10 @@ public final class MemoryBudget {
      */
     private static final int PAUSED_DIVISOR = 4;
 
-    /** A shared address, such as that of a local proxy, gets four times the usual memory limit for paused transfers. */
+    /**
+     * The factor by which the per-client memory limit for paused transfers is raised for an address that may stand for
+     * many clients, such as that of a proxy in front of this one.
+     */
     private static final int CLIENTS_OF_SHARED_PEER = 4;
 
     /** The JVM's limit for direct memory. */
@@ -66,7 +70,10 @@ public final class MemoryBudget {
     /** Bits of the hash that selects a counter in {@link #pacedRequests}. */
     private static final int COUNTER_BITS = 10;
 
-    /** How long a reported shortage of connections lasts. This gives every event loop time to react. */
+    /**
+     * How long {@code lacksConnections} stays true after a report that connections or file descriptors are running out.
+     * This gives every event loop time to notice.
+     */
     private static final long SHORTAGE_NANOS = 2_000_000_000L;
 
     private final long heapBytes;
@@ -93,8 +100,9 @@ public final class MemoryBudget {
     private volatile long shortageEndNanos = System.nanoTime();
 
     /**
-     * Creates a budget based on this JVM's memory limits. Buffered data may use 5/8 of the direct memory. The rest is
-     * left for data in transit and for buffer pools. Kernel buffers may use {@code 1.5 * (heap + direct memory)}.
+     * Creates a budget based on this JVM's memory limits. Data waiting in the proxy's buffers may use 5/8 of the direct
+     * memory, which leaves room for ongoing reads and writes and for buffer pools. The kernel's socket buffers are
+     * outside the JVM, and get a separate budget of {@code 1.5 * (heap + direct memory)}.
      */
     public MemoryBudget(int loops) {
         this(
@@ -112,8 +120,8 @@ public final class MemoryBudget {
     }
 
     /**
-     * Returns the heap budget for connections and routes. It starts from the free heap of an idle process, and sets a
-     * third aside for the garbage collector.
+     * Returns the heap budget for connections and routes: two thirds of the heap that an idle process leaves free, but
+     * at least a quarter of the whole heap. The remainder is headroom for the garbage collector.
      */
     public static long usableHeap(long maxHeapBytes) {
         return Math.max(maxHeapBytes / 4, (maxHeapBytes - IDLE_HEAP_BYTES) / 3 * 2);
@@ -175,7 +183,10 @@ public final class MemoryBudget {
         return evicted.sum();
     }
 
-    /** Returns one event loop's equal share of the limit. A loop may exceed it while other loops use less. */
+    /**
+     * Returns the area's memory limit divided by the number of event loops. A loop may exceed this share while other
+     * loops use less.
+     */
     public long share(Area area) {
         return limit(area) / loops;
     }
@@ -210,8 +221,8 @@ public final class MemoryBudget {
     }
 
     /**
-     * Returns a client's total memory limit for paused transfers. This limit applies even if the client is still
-     * reading slowly. Must be called on the connection's event loop.
+     * Returns how much memory all paused transfers of one client may occupy together. Must be called on the
+     * connection's event loop.
      */
     long maxPausedBytes(Channel client) {
         long bytes = Math.max(MIN_PAUSED_BYTES, kernelBytes / PAUSED_DIVISOR);
@@ -237,7 +248,10 @@ public final class MemoryBudget {
         return used[area.ordinal()].addAndGet(bytes);
     }
 
-    /** Records that connections or file descriptors are running out, which ends all {@link LongPauses}. */
+    /**
+     * Records that connections or file descriptors are running out. To free some, downloads that have been paused for a
+     * long time are then aborted; see {@link LongPauses}.
+     */
     public void reportConnectionShortage(long nowNanos) {
         shortageEndNanos = nowNanos + SHORTAGE_NANOS;
     }

@@ -20,26 +20,28 @@ import org.slf4j.LoggerFactory;
 /**
  * Keeps one event loop's connections within the {@link MemoryBudget}. Confined to that loop.
  *
- * <p>Callers report heap allocations by calling {@link #charge}. Buffers are counted automatically. The budget is
- * checked before each new connection, read or HTTP/2 stream, so a burst can exceed it only by a fixed fraction.
+ * <p>The ledger keeps a running total. Callers add their heap allocations with {@link #charge}, and buffers are added
+ * automatically. The budget is checked before each new connection, read or HTTP/2 stream, which bounds how far a burst
+ * can overshoot it.
  *
- * <p>Callers need not report freed memory. Instead, an <em>audit</em> recomputes the total from the actual usage of
- * each {@link Sweepable}. Audits run periodically, and whenever the total exceeds the budget. If the actual usage is
- * too high, connections are closed; see {@link EvictionOrder}.
+ * <p>Callers do not report freed memory, so the total drifts upwards. An <em>audit</em> corrects it by asking each
+ * {@link Sweepable} for its actual usage. Audits run periodically, and whenever the total exceeds the budget. If the
+ * corrected total is still too high, connections are closed; see {@link EvictionOrder}.
  *
- * <p>Kernel memory is measured periodically and checked against the {@linkplain ClientShares per-client limits}.
- * Between measurements, the ledger uses an estimate for each {@link PausedTransfer}.
+ * <p>The kernel's socket buffers are measured periodically and checked against the {@linkplain ClientShares per-client
+ * limits}. Between measurements, their size is estimated for each {@link PausedTransfer}.
  */
 public final class MemoryLedger {
     /**
-     * The divisor for the eviction margin. When a loop closes connections, it frees an extra 1/16 of its budget.
-     * Without this margin, the very next connection would trigger another expensive audit.
+     * When an event loop closes connections to get back within its memory budget, it frees an extra 1/{@code STEPS} of
+     * the budget. Without this margin, the very next connection would exceed the budget again and trigger another
+     * expensive audit.
      */
     private static final int STEPS = 16;
 
     /**
-     * The divisor that defines a severe overrun: more than 1/8 above the total budget. In a severe overrun, even event
-     * loops that are within their own budgets close connections.
+     * Normally, an event loop closes connections only if it is over its own share of the budget. If total usage exceeds
+     * the budget by more than 1/{@code OVERDRAFT_PART}, the other loops close connections too.
      */
     private static final int OVERDRAFT_PART = 8;
 
@@ -85,10 +87,16 @@ public final class MemoryLedger {
     private long passedBytes;
     private long maxPassedBytes;
 
-    /** The total size of unpooled direct buffers that triggers this loop's next memory audit. */
+    /**
+     * When the total size of the unpooled direct buffers exceeds this threshold, the loop rechecks its memory use
+     * against the budget.
+     */
     private long maxAllocatedBytes;
 
-    /** Counts this loop's downloads that are paused beyond the idle timeout. Null if there are none. */
+    /**
+     * A limited number of downloads may stay paused for longer than the idle timeout. This object counts those on this
+     * loop, and is null while there are none.
+     */
     private volatile @Nullable LongPauses longPauses;
 
     private long sweeps;
@@ -117,10 +125,11 @@ public final class MemoryLedger {
     }
 
     /**
-     * Counts heap used by a {@link Sweepable} against the memory budget. This never closes a connection, so it is safe
+     * Adds heap used by a {@link Sweepable} to the estimated memory use. This never closes a connection, so it is safe
      * to call anywhere.
      *
-     * <p>Reporting freed memory is optional, but avoids needless recounts of all connections.
+     * <p>When the estimate gets too high, an audit measures the real usage of all connections. Callers therefore need
+     * not report freed memory, although doing so avoids needless audits.
      *
      * @param bytes the amount, which may be an overestimate; negative for freed memory
      */
@@ -129,8 +138,9 @@ public final class MemoryLedger {
     }
 
     /**
-     * Records bytes passed to a native library. The library's allocations are invisible to the allocator, so a large
-     * total triggers an audit at the next budget check. This method never closes a connection.
+     * Records that data was passed to a native library, which may buffer it without going through our allocator. Once
+     * enough such data has accumulated, the next budget check measures actual memory use again. This method itself
+     * never closes a connection.
      */
     public void passedToLibrary(int bytes) {
         passedBytes += bytes;
@@ -145,8 +155,8 @@ public final class MemoryLedger {
     }
 
     /**
-     * Closes connections if the memory budget is exhausted. The caller's own connection may be among them, so this must
-     * not be called in the middle of processing a request.
+     * Closes connections to free memory if the budget is exhausted. Do not call this in the middle of processing a
+     * request, because it may close that request's connection.
      */
     public void enforce() {
         if (auditing) {
@@ -424,8 +434,9 @@ public final class MemoryLedger {
     }
 
     /**
-     * Enforces the memory budget after socket events. It is the first handler in every socket's pipeline, and acts only
-     * after the other handlers have processed the event. At that point, any connection can be closed safely.
+     * Enforces the memory budget after socket events. This handler sits at the head of every socket's pipeline. It
+     * passes each event on, and checks the budget when that call returns. The other handlers have then finished with
+     * the event, so any connection can be closed safely.
      */
     @ChannelHandler.Sharable
     private final class Enforcer extends ChannelInboundHandlerAdapter {
@@ -441,8 +452,9 @@ public final class MemoryLedger {
         @Override
         public void channelActive(ChannelHandlerContext ctx) {
             ctx.fireChannelActive();
-            // Enforce the budget only for accepted connections. An outgoing connection may become active in the middle
-            // of processing a request, when it is unsafe to close connections.
+            // Enforcing the budget may close connections, which is unsafe while a request is being processed. An
+            // outgoing connection can become active at such a moment, so enforce here only if this is an incoming
+            // connection.
             if (ctx.channel().parent() != null) {
                 enforce();
             }
@@ -458,8 +470,8 @@ public final class MemoryLedger {
         }
 
         /**
-         * Passes the event to the other handlers, and then runs the postponed memory checks. The order matters, because
-         * a handler may postpone another check while flushing.
+         * Passes the event to the other handlers, and then runs the actions queued by {@code afterEvent}. The handlers
+         * go first because they may queue more actions as they flush.
          */
         @Override
         public void channelReadComplete(ChannelHandlerContext ctx) {

@@ -3,15 +3,19 @@ package io.scrimplb.proxy.transport;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Detects a client that transfers data too slowly. The client earns credit for each byte it transfers, and steadily
- * loses credit while the proxy is waiting. A client that stops completely is left to the idle timeout.
+ * Detects a client that keeps transferring data, but too slowly. (A client that stops completely is caught by the idle
+ * timeout instead.) The client earns credit for each byte and steadily loses credit while the proxy waits for it. It is
+ * too slow when the credit runs out.
  *
  * <p>Times are {@link System#nanoTime()} values. Not thread-safe.
  */
 public final class MinimumRate {
     private static final double NANOS_PER_SECOND = 1e9;
 
-    /** Maximum time counted between two checks. This keeps a pause of the proxy from making the client look slow. */
+    /**
+     * The client is charged for at most this much waiting time per check. A longer gap between checks means that the
+     * proxy itself was held up, which is not the client's fault.
+     */
     private static final long LONGEST_STEP_NANOS = 4 * TimeUnit.MILLISECONDS.toNanos(Loop.SWEEP_MILLIS);
 
     private double credit;

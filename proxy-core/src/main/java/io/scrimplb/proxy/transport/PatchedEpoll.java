@@ -36,25 +36,27 @@ final class PatchedEpoll implements IoHandler {
     private static final Logger log = LoggerFactory.getLogger(PatchedEpoll.class);
 
     /**
-     * Maximum number of new channels per loop iteration. At the limit, input events are deferred to the next iteration.
+     * Once this many channels have been created in one event loop iteration, further reads wait for the next iteration.
      * Output events are still handled, so that connects do not time out.
      *
-     * <p>The limit bounds memory use. One HTTP/2 read can open and close hundreds of endpoint connections, and their
-     * memory is freed only at the end of the iteration.
+     * <p>The limit bounds memory use. A single read from an HTTP/2 client can contain hundreds of requests, each of
+     * which may open a channel to an endpoint. Even if those channels are closed at once, their memory is not freed
+     * until the iteration ends.
      */
     static final int MAX_NEW_CHANNELS = 256;
 
     private final IoHandler epoll;
 
     /**
-     * The head of a linked list of new channels. They are added to the epoll set just before the loop next waits for
-     * events.
+     * The head of a linked list of new channels that are not in the epoll set yet. Adding them is put off until just
+     * before the next wait for events, so that one system call can both add a channel and set its event mask.
      */
     private @Nullable Registration waiting;
 
     /**
-     * A counter that is incremented before and after each batch of epoll events. If a channel is created during a
-     * batch, it must not receive that batch's events.
+     * A counter that is incremented before and after each batch of epoll events, so that we can recognize a channel
+     * created during the current batch. Such a channel must ignore the batch's events, which were meant for a closed
+     * channel with the same file descriptor.
      */
     private long phase;
 
@@ -120,8 +122,8 @@ final class PatchedEpoll implements IoHandler {
     }
 
     /**
-     * Sits between epoll and a channel, and intercepts their calls to each other. One object plays both roles, to save
-     * memory.
+     * Intercepts the calls between epoll and a channel. It poses as the channel towards epoll, and as the epoll
+     * registration towards the channel. Using one object for both saves memory.
      */
     private final class Registration implements IoRegistration, EpollIoHandle {
         private final EpollIoHandle channel;

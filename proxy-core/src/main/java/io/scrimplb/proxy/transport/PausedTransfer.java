@@ -6,14 +6,15 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Charges a slow client for the data that piles up in socket buffers while its transfer is paused. If the client
- * exceeds its {@linkplain MemoryBudget#maxPausedBytes limit}, the connection is closed after the current event.
+ * Accounts for the data that piles up in socket buffers when we pause a transfer because the client is not keeping up.
+ * If the client exceeds its {@linkplain MemoryBudget#maxPausedBytes limit}, the connection is closed after the current
+ * event.
  *
- * <p>The charge is an estimate, because socket buffers are measured only four times a second. A client is exempt if the
+ * <p>The buffers are measured only four times a second, so an estimate is charged instead. A client is exempt if the
  * measurements show that it is still reading.
  *
- * <p>A transfer of unknown length is charged only once data actually piles up. It might be an idle event stream that
- * was paused only because its HTTP/2 connection is busy.
+ * <p>A transfer of known length is charged at once. One of unknown length is charged only when data really piles up,
+ * since it may be an idle event stream that was paused because other streams filled its HTTP/2 connection.
  *
  * <p>Each exchange or relay has its own reusable instance, which runs on the event loop.
  */
@@ -40,8 +41,8 @@ public final class PausedTransfer {
     private @Nullable Sweepable holder;
 
     /**
-     * The next scheduled check of the backlog, or null. While a check is pending, the transfer does not count against
-     * the client's memory limit.
+     * The next scheduled check of whether data has piled up, or null. A transfer of unknown length is not charged
+     * against the client's memory limit until such a check finds that it has.
      */
     private @Nullable Future<?> nextCheck;
 
@@ -53,8 +54,9 @@ public final class PausedTransfer {
     }
 
     /**
-     * Starts counting a paused transfer against its client's memory limit. If the limit is exceeded, the connection is
-     * closed asynchronously. Does nothing for a trusted proxy, or if the transfer is already paused.
+     * Records that the transfer has been paused, and starts counting it against its client's memory limit. If the limit
+     * is exceeded, the connection is closed asynchronously. Repeated calls during the same pause are ignored. Trusted
+     * proxies are exempt, because they carry many clients.
      *
      * @param remainingBytes the bytes that the endpoint still has to send, or 0 if unknown
      */
@@ -105,8 +107,8 @@ public final class PausedTransfer {
     }
 
     /**
-     * Stops counting the transfer against its client's memory limit, once it has resumed or ended. Does nothing if it
-     * is not paused.
+     * Stops counting the transfer against its client's memory limit. Call this when the transfer resumes or ends. It is
+     * safe to call without a preceding {@code begin}.
      */
     public void end() {
         if (nextCheck != null) {
@@ -121,9 +123,10 @@ public final class PausedTransfer {
     /**
      * Ends a paused transfer because the client has disconnected.
      *
-     * <p>The unread bytes stay charged to the client until the next memory measurement. Otherwise a client could evade
-     * its {@linkplain MemoryBudget#CLIENT_CEILING_BYTES hard limit} by reconnecting often. There is no charge if the
-     * client transferred at least as much as it left unread.
+     * <p>If the client leaves more data unread than it has transferred on this connection, the unread bytes stay
+     * charged to it until the next memory measurement. Otherwise it could evade its {@linkplain
+     * MemoryBudget#CLIENT_CEILING_BYTES hard limit} by repeatedly filling the buffers and disconnecting before they are
+     * measured.
      */
     public void abandon() {
         long heldBytes = Math.min(bytes, KernelBacklog.APPLICATION_BYTES);

@@ -56,7 +56,8 @@ final class ProxyHeaderV1Parser {
             return null;
         }
         try {
-            // The JDK does no DNS lookup for a valid IPv4 literal or for text in brackets.
+            // getByName() cannot block on DNS here. An IPv4 address was validated above, and the JDK treats any text in
+            // brackets as an IPv6 literal.
             return new InetSocketAddress(InetAddress.getByName(ipv4 ? host : "[" + host + "]"), Integer.parseInt(port));
         } catch (UnknownHostException e) {
             return null;

@@ -20,20 +20,22 @@ import org.slf4j.LoggerFactory;
  */
 public final class ReceiveWindow extends ChannelInboundHandlerAdapter {
     /**
-     * Initial size of the receive buffer. The kernel doubles this value, so the buffer can hold the TCP window
-     * advertised in the handshake.
+     * The receive buffer size to request at first. The kernel allocates twice the requested size. That is enough for
+     * the data that the TCP handshake normally allows the endpoint to send.
      */
     private static final int NARROW_BYTES = 32 * 1024;
 
     /**
-     * How many bytes a client must read without stalling before the receive buffer grows. Applies to low-latency
-     * endpoints, where a small buffer does little harm.
+     * How many bytes of a download a client must read without stalling to prove that it is fast. The proxy then
+     * enlarges its receive buffer on the connection to the endpoint. This threshold is used if the round trip to the
+     * endpoint is short. It is high because a small buffer hardly slows such a connection.
      */
     private static final int NEAR_PROOF_BYTES = 512 * 1024;
 
     /**
-     * How many bytes a client must read without stalling before the receive buffer grows. Applies to high-latency
-     * endpoints, where a small buffer severely limits throughput.
+     * How many bytes of a download a client must read without stalling to prove that it is fast. The proxy then
+     * enlarges its receive buffer on the connection to the endpoint. This threshold is used if the round trip to the
+     * endpoint is long. It is low because a small buffer severely slows such a connection.
      */
     private static final int DISTANT_PROOF_BYTES = 48 * 1024;
 
@@ -85,8 +87,9 @@ public final class ReceiveWindow extends ChannelInboundHandlerAdapter {
     }
 
     /**
-     * Returns whether the channel's receive buffer has yet to be enlarged. Until then, callers must not use splice(2),
-     * because this handler needs to count the received bytes.
+     * Returns whether the channel's receive buffer is still at its small initial size. If so, callers must not use
+     * splice(2). This handler counts the received bytes to decide when to enlarge the buffer, and spliced bytes would
+     * bypass it.
      */
     static boolean isNarrow(Channel channel) {
         ReceiveWindow window = of(channel);
@@ -94,9 +97,9 @@ public final class ReceiveWindow extends ChannelInboundHandlerAdapter {
     }
 
     /**
-     * Limits the receive buffer when a low-latency client starts an upload. The kernel would otherwise grow the buffer
-     * to many megabytes, which only high-latency clients need. All that memory would fill up whenever the application
-     * stops reading.
+     * Fixes the size of the proxy's receive buffer for a client that starts an upload, provided that the round-trip
+     * time is short. Left alone, the kernel would grow the buffer to many megabytes, and the upload would fill it
+     * whenever the application stopped reading. Only distant clients need such a large buffer to upload at full speed.
      */
     static void limitUpload(Channel client, int readBytes) {
         if (readBytes >= UPLOAD_READ_BYTES && !client.hasAttr(UPLOADS)) {
@@ -111,7 +114,10 @@ public final class ReceiveWindow extends ChannelInboundHandlerAdapter {
         return wide;
     }
 
-    /** Whether the channel's receive buffer has grown. False if it has a fixed size. */
+    /**
+     * Returns whether this handler has enlarged the channel's receive buffer. Returns false for a channel without this
+     * handler, whatever its buffer size.
+     */
     static boolean isWide(Channel channel) {
         ReceiveWindow window = of(channel);
         return window != null && window.wide;
@@ -128,7 +134,10 @@ public final class ReceiveWindow extends ChannelInboundHandlerAdapter {
         return window == null ? Long.MAX_VALUE : window.expectedBytes;
     }
 
-    /** The size of the channel's last read, or 0 if its receive buffer has a fixed size. */
+    /**
+     * Returns the size of the channel's last read, or 0 if the channel has no {@code ReceiveWindow} handler to record
+     * it.
+     */
     static int lastReadBytes(Channel channel) {
         ReceiveWindow window = of(channel);
         return window == null ? 0 : window.lastReadBytes;
@@ -141,10 +150,12 @@ public final class ReceiveWindow extends ChannelInboundHandlerAdapter {
     }
 
     /**
-     * Shrinks the receive buffer to its initial size, but only on a high-latency connection.
+     * Tries to shrink the receive buffer to its initial size, so that an idle connection can be pooled instead of
+     * closed.
      *
-     * <p>The endpoint may still use the large TCP window that we advertised earlier. With low latency, the endpoint
-     * could overflow a small buffer. The retransmissions would then cost more than opening a new connection.
+     * <p>Shrinking has a price: the endpoint may still use the large TCP window advertised earlier, overflow the small
+     * buffer and have to retransmit. If the round trip to the endpoint is short, opening a new connection is cheaper
+     * than that, so the buffer is left unchanged.
      *
      * @return whether the buffer is now small
      */
@@ -157,15 +168,17 @@ public final class ReceiveWindow extends ChannelInboundHandlerAdapter {
     }
 
     /**
-     * Shrinks the receive buffer once connected. The kernel derives the TCP window scale from the buffer size while
-     * connecting, so shrinking earlier would limit the window permanently.
+     * Shrinks the receive buffer to save memory, now that the connection is established. The TCP handshake fixes the
+     * maximum window size on the basis of the buffer size. Had the buffer been small then, the connection could not
+     * benefit from enlarging it later.
      */
     @Override
     public void channelActive(ChannelHandlerContext ctx) {
         Channel socket = ctx.channel();
         try {
-            // While connecting, the kernel advertised a TCP window of half the default buffer size. The buffer must
-            // stay large enough for that window. The default is configurable, so read it from the socket.
+            // In the TCP handshake, the kernel told the endpoint that it may send half of the socket's buffer size. Do
+            // not shrink the buffer below that amount. The size passed to resize() is halved once more, because the
+            // kernel doubles it.
             int announcedBytes = socket.config().getOption(ChannelOption.SO_RCVBUF) / 2;
             resize(socket, Math.min(EventLoops.RECEIVE_BUFFER_BYTES, Math.max(NARROW_BYTES, announcedBytes / 2)));
         } catch (ChannelException e) {

@@ -8,12 +8,17 @@ import io.netty.util.UncheckedBooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A buffer allocator that doubles as a hook before each read from an epoll channel. While the relay is splicing, the
- * hook runs the {@link SplicedDirection}. Otherwise, it just supplies a buffer, preferably the event loop's shared
- * buffer.
+ * Supplies the read buffers of an epoll channel whose data is relayed to another socket. It prefers the event loop's
+ * shared buffer.
+ *
+ * <p>Netty calls the allocator just before each read, which makes it a place to intercept the data. When splicing is
+ * on, the allocator first has a {@link SplicedDirection} move the data straight to the other socket with splice(2).
  */
 final class RelayBufferAllocator implements RecvByteBufAllocator {
-    /** Each splice is followed by a normal read, just to detect the end of input. A small buffer is enough for that. */
+    /**
+     * The buffer size for the ordinary read that follows splice(2). It can be small because the splice has already
+     * moved the available data, and the read is needed only to detect the end of input.
+     */
     private static final int REST_BYTES = 512;
 
     private final EpollSocketChannel source;
@@ -31,8 +36,9 @@ final class RelayBufferAllocator implements RecvByteBufAllocator {
     }
 
     /**
-     * Creates an allocator and installs it in the source channel. Netty ignores a new allocator after a channel's first
-     * read, so check {@link #used} before relying on it.
+     * Creates an allocator and installs it in the source channel. If the channel has already been read from, Netty
+     * silently keeps the old allocator. Before relying on the new one, call {@link #used} to find out whether it took
+     * effect.
      */
     static RelayBufferAllocator of(EpollSocketChannel source, EpollSocketChannel target, Loop loop) {
         RelayBufferAllocator reads = new RelayBufferAllocator(source, target, loop);

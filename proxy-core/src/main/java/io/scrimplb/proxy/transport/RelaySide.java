@@ -16,7 +16,10 @@ import org.jspecify.annotations.Nullable;
  * is cheapest for short messages, and switches to splice(2) for bulk data where supported.
  */
 final class RelaySide extends ChannelInboundHandlerAdapter {
-    /** Reads of at least this size count as bulk data. Smaller ones are cheaper to copy. */
+    /**
+     * Only reads of at least this size count towards switching to splice(2). For smaller reads, copying is cheaper than
+     * splicing.
+     */
     private static final int BULK_READ_BYTES = 16 * 1024;
 
     /**
@@ -39,7 +42,10 @@ final class RelaySide extends ChannelInboundHandlerAdapter {
      */
     private @Nullable EpollSocketChannel direct;
 
-    /** The allocator that lets this side splice data before each read. Null unless direct socket writes are enabled. */
+    /**
+     * The receive buffer allocator. Netty calls it before each read, which gives us the chance to move the data with
+     * splice(2) instead. Null unless direct socket writes are enabled.
+     */
     private @Nullable RelayBufferAllocator reads;
 
     private @Nullable SplicedDirection spliced;

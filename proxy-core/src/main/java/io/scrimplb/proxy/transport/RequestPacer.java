@@ -12,16 +12,17 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Delays the requests of a client that starts very many requests or does not read its responses. Each unread response
- * can occupy a megabyte of socket buffers. Pacing keeps well-behaved clients below the hard memory limits, which {@link
- * ClientShares} and {@link PausedTransfer} enforce.
+ * can occupy a megabyte of socket buffers, so even a legitimate client could otherwise hit the hard memory limits that
+ * {@link ClientShares} and {@link PausedTransfer} enforce.
  *
- * <p>Each client has a fixed number of <em>slots</em> ({@link #SHARE}). A request occupies a slot briefly when it
- * starts, and again if its response is large. When all slots are taken, new requests wait. {@link #BURST} also limits
- * how quickly requests can start. A client that reads promptly is allowed to exceed both limits.
+ * <p>Each client has a limited number of <em>slots</em> ({@link #SHARE}). A request takes a slot when it starts, and
+ * the slot expires after a short time. The request takes a slot again if its response turns out to be large. When all
+ * slots are taken, new requests wait. {@link #BURST} also limits how quickly requests can start. A client that reads
+ * promptly is allowed to exceed both limits.
  *
- * <p>Each HTTP/2 or HTTP/3 connection has {@linkplain #of its own pacer}. There, an unread response keeps its slot. A
- * client's HTTP/1.1 and TCP connections {@linkplain ClientShares#pacer share one pacer} per event loop. There, slots
- * always expire, so slow downloads cannot block new connections.
+ * <p>Each HTTP/2 or HTTP/3 connection has {@linkplain #of its own pacer}, in which a slot does not expire while the
+ * client is failing to read the response. A client's HTTP/1.1 and TCP connections {@linkplain ClientShares#pacer share
+ * one pacer} per event loop. Its slots expire regardless, so that slow downloads cannot block new connections.
  *
  * <p>Confined to one event loop. Times are {@link System#nanoTime()} values.
  */
@@ -30,34 +31,38 @@ public final class RequestPacer {
      * Number of request slots per client. A request occupies a slot while it might fill the socket buffers, for example
      * during a large download. When all slots are taken, new requests are queued.
      *
-     * <p>As an exception, each pacer is guaranteed one slot for a client that is ready to read. This keeps users behind
-     * the same IP address from locking each other out.
+     * <p>Users behind the same IP address count as one client, so their pacers compete for these slots. To prevent
+     * starvation, a pacer that holds no slot may take one beyond the limit, provided that the connection is ready to
+     * receive the response.
      */
     private static final int SHARE = 12;
 
     /**
-     * Number of request slots per client, including a reserve for requests outside a burst. The reserve lets a user
-     * follow a link while the page's images are still loading.
+     * A slightly higher limit on a client's concurrent requests than {@code SHARE}. It applies when the earlier
+     * requests are only waiting for the client to read their responses. This lets a user follow a link while the page's
+     * images are still loading.
      */
     private static final int SHARE_WITH_RESERVE = 16;
 
     /**
-     * Number of request slots for a client whose responses have all stalled. The extra slots keep queued requests from
-     * waiting forever. They are used only for responses that the client is ready to receive.
+     * The higher slot limit that applies when none of a client's current responses is making progress. The client may
+     * be waiting for a queued request's response before it reads the others, so the normal limit could cause a
+     * deadlock. A queued request qualifies for this limit only if the client is ready to receive its response.
      */
     private static final int SHARE_AT_STANDSTILL = 24;
 
     /**
-     * How long a request occupies one of its client's slots after starting or resuming. This spaces out a burst of
-     * requests, which gives the proxy time to detect large responses.
+     * How long a request counts against its client's concurrency limit after starting or resuming. This spaces out a
+     * burst of requests, so that the proxy can see whether the first responses are large before it starts more.
      */
     private static final long MOMENT_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
     /**
-     * Timeout after which a client without progress may start a few extra requests. This avoids a deadlock with clients
-     * that wait for several response headers before reading any body.
+     * If none of a client's responses makes progress for this long, the client may start a few requests beyond its
+     * limit. This avoids a deadlock with clients that wait for several response headers before reading any body.
      *
-     * <p>Also used as the lifetime of a new request's slot if the client is not ready to read.
+     * <p>The value has a second use. If a request starts while the client is not ready to read, the request counts
+     * against the client's limit for this long.
      */
     private static final long STANDSTILL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -74,32 +79,33 @@ public final class RequestPacer {
     private static final long BULK_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
     /**
-     * Maximum age at which a request can be classified as a large download. A longer-running response is probably a
-     * live stream, which should not delay the client's other requests.
+     * How long after its start a request can still be classified as a large download. Large downloads hold up the same
+     * client's other requests. A response that is still running after this time is probably a live stream, and should
+     * not hold them up.
      */
     private static final long YOUNG_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /**
-     * Maximum number of requests that a client may start per {@link #BURST_NANOS} window, not counting finished
-     * requests. This bounds memory use even if the client reads no responses.
+     * Limits bursts of requests. A new request waits if this many requests started within the last {@link #BURST_NANOS}
+     * and are still in progress. This bounds memory use even if the client reads no responses.
      */
     private static final int BURST = 30;
 
     /**
-     * The time window for the {@code BURST} limit. By the end of this window, most responses have begun, so the pacer
-     * knows whether they are large.
+     * How long an unfinished request counts toward {@code BURST}, the limit on recently started requests. That limit
+     * covers the time in which the size of a response is still unknown, and most responses begin within this period.
      */
     private static final long BURST_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     /**
-     * How many responses an HTTP/2 or HTTP/3 client must read promptly before its concurrency limit rises by one. Set
-     * high enough that a single page load has little effect.
+     * How many responses an HTTP/2 or HTTP/3 client must read promptly before its concurrency limit rises by one. The
+     * value is large so that the limit rises only slightly during a single page load.
      */
     private static final int RESPONSES_PER_REQUEST = 16;
 
     /**
-     * Credits that an HTTP/1.1 or TCP client earns by reading one response promptly. Each credit lets one request skip
-     * pacing, so a fast client can ramp up exponentially.
+     * How many requests an HTTP/1.1 or TCP client may start without delay for each response that it has read promptly.
+     * The value is greater than 1 so that a fast client's concurrency can grow exponentially.
      */
     private static final int STARTS_PER_RESPONSE = 2;
 
@@ -146,8 +152,9 @@ public final class RequestPacer {
     }
 
     /**
-     * Creates the pacer for an HTTP/2 or HTTP/3 connection. Returns null if many clients share the connection, as they
-     * do behind a trusted proxy.
+     * Creates the pacer for an HTTP/2 or HTTP/3 connection. Pacing limits are meant for a single client, so this method
+     * returns null (no pacing) if the connection carries the requests of many clients, as a connection from a trusted
+     * proxy does.
      */
     public static @Nullable RequestPacer of(Loop loop, Channel connection) {
         return ClientAddresses.isShared(connection)
@@ -156,16 +163,17 @@ public final class RequestPacer {
     }
 
     /**
-     * Returns whether this pacer can be discarded. A pacer is kept for one second after its last activity, in case a
-     * recent request gets a large response.
+     * Returns whether this pacer has no work and can be discarded. It must also have been inactive for one second,
+     * because within that time a request that it has already let through can still turn out to be a large download,
+     * which it must count.
      */
     boolean isIdle(long nowNanos) {
         return queue.isEmpty() && counted.isEmpty() && nowNanos - movedNanos >= YOUNG_NANOS;
     }
 
     /**
-     * Starts as many queued requests as the limits allow. Must be called on every sweep, because this pacer is not
-     * notified when requests finish on the client's other connections.
+     * Starts as many queued requests as the limits allow. Must be called periodically. The concurrency limit is shared
+     * with the client's other connections, and this pacer is not notified when a request finishes there and makes room.
      */
     public void sweep(long nowNanos) {
         if (recent.isEmpty()) {
@@ -258,7 +266,10 @@ public final class RequestPacer {
         return false;
     }
 
-    /** Sets a timer for starting queued requests. A timer is needed because slots expire without any I/O event. */
+    /**
+     * Sets a timer that tries to start the queued requests. They may be waiting for a running request to give up its
+     * concurrency slot, which can happen by timeout, with no I/O event to wake the pacer.
+     */
     private void setTimer() {
         if (!timerSet && hasNewRequest()) {
             timerSet = true;
@@ -352,7 +363,8 @@ public final class RequestPacer {
             if (pacer != null && bytes >= BULK_BYTES && pacer.loop.now() - startNanos < YOUNG_NANOS) {
                 untilNanos = pacer.loop.now() + BULK_NANOS;
                 if (!counts && !earned) {
-                    // The response has turned out to be large, so count the request against the client's limit again.
+                    // A request normally counts against the client's limit only briefly, and this one has already
+                    // stopped counting. Its response has turned out to be large, so make it count again.
                     pacer.count(this);
                 }
             }

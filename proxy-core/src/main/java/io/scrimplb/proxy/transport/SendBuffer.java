@@ -12,9 +12,8 @@ import org.jspecify.annotations.Nullable;
  * Combines small writes, such as a message head and a short body, into one system call. The buffer holds data for one
  * channel at a time. It is confined to one event loop and must be flushed before the loop iteration ends.
  *
- * <p>With epoll, writes bypass Netty where possible and go directly to the socket.
- *
- * <p>TLS channels use a second {@code SendBuffer}. The TLS engine encrypts straight from that buffer, without an extra
+ * <p>Each loop has two instances. The one for plaintext channels writes directly to the socket where epoll allows it,
+ * bypassing Netty. The one for TLS channels lets the TLS engine encrypt straight from the buffer, without an extra
  * copy.
  */
 public final class SendBuffer {
@@ -48,8 +47,8 @@ public final class SendBuffer {
     }
 
     /**
-     * Appends {@code bytes} to the channel's output and takes ownership of the buffer. A large buffer triggers an
-     * immediate flush.
+     * Appends {@code bytes} to the channel's output and takes ownership of them. A small amount is copied into this
+     * send buffer until the next flush. A large amount is sent at once, after anything already buffered.
      */
     public void put(Channel to, ByteBuf bytes) {
         int length = bytes.readableBytes();
@@ -72,8 +71,8 @@ public final class SendBuffer {
         if (left == 0) {
             bytes.release();
         } else if (!TightAllocator.isTight(left, Math.max(ReceiveBuffer.BYTES, wholeCapacity(bytes)))) {
-            // Copy the few unsent bytes, so that their large buffer can be freed. The channel's write limit counts only
-            // the unsent bytes, not the buffer's full size.
+            // Move the few unsent bytes to a small buffer. Queuing the large one would hold far more memory than the
+            // channel's write limit accounts for, because that limit counts only unsent bytes.
             try {
                 write(to, copy(to, bytes));
             } finally {
@@ -156,8 +155,9 @@ public final class SendBuffer {
         try {
             return to.alloc().directBuffer(bytes.readableBytes()).writeBytes(bytes);
         } catch (OutOfMemoryError e) {
-            // The buffer is shared, so discard its bytes before another channel sends them. This channel has now lost
-            // data and must be reset.
+            // The bytes could not be copied out of the shared buffer. Discard them, or the next channel to use the
+            // buffer would send them to the wrong peer. That leaves a gap in this channel's output, so reset the
+            // channel.
             bytes.clear();
             LingeringClose.reset(to);
             throw e;
@@ -167,8 +167,9 @@ public final class SendBuffer {
     /**
      * Writes the buffer's content to a TLS channel.
      *
-     * <p>Encryption normally finishes during this call, so the buffer can be reused. The buffer is given up if the TLS
-     * handler still needs it, or if a reentrant call has allocated a replacement.
+     * <p>The buffer is lent to the TLS handler without copying, and is normally taken back for reuse when the write
+     * returns. It is released instead if the handler still references it, or if code triggered by the write has
+     * allocated a new buffer for this object.
      *
      * @param behind data to write after the buffer's content. Ownership passes to the channel
      */

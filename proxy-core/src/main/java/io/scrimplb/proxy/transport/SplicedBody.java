@@ -39,8 +39,8 @@ public record SplicedBody(int sent, ByteBuf rest) {
     private static final SplicedBody NOTHING = new SplicedBody(0, Unpooled.EMPTY_BUFFER);
 
     /**
-     * Returns whether splicing is worthwhile after a read of the given size. A short read means that the source has no
-     * more data for now.
+     * Returns whether it is worth switching from ordinary reads to splicing. The last read must have filled the buffer,
+     * which suggests that more data is waiting, and enough of the body must remain.
      */
     public static boolean pays(int readBytes, long remainingBytes) {
         return readBytes >= ReceiveBuffer.BYTES && remainingBytes >= LEAST_BYTES;
@@ -50,8 +50,8 @@ public record SplicedBody(int sent, ByteBuf rest) {
      * Splices the available data from one channel to another. Does nothing unless both are epoll sockets and the target
      * has no queued writes. The caller must ensure that no handler needs to modify the data.
      *
-     * <p>The body's last byte is never spliced. Reading that byte normally lets the proxy detect stray data after the
-     * body, which could be mistaken for the next response.
+     * <p>The body's last byte is left for an ordinary read. That read also picks up any stray data after the body,
+     * which would otherwise stay in the socket and be mistaken for the next response.
      *
      * @param remaining the number of body bytes still expected
      */

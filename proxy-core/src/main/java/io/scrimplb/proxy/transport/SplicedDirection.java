@@ -79,15 +79,16 @@ final class SplicedDirection {
     }
 
     /**
-     * Moves the available data. A normal read has to follow, because splice(2) does not report the end of the input.
+     * Splices the available data from the source socket to the target. If this method returns normally, the caller must
+     * then do an ordinary read, because splicing does not detect the end of the input.
      *
      * @throws UncheckedIOException if the source has failed
-     * @throws RuntimeException {@link #NOTHING_READ} if the source must not be read now
+     * @throws RuntimeException {@link #NOTHING_READ}, to skip that read because the target cannot take more data yet
      */
     void move() {
         if (waiting) {
-            // Reading is paused because the target is full, so this call means that the source has half-closed or
-            // failed. Let Netty's normal read handle either event.
+            // Reading is paused because the target is full. Netty reads from a paused socket only if it has been
+            // half-closed or has failed. Let Netty's normal read handle either event.
             return;
         }
         int moved = 0;
@@ -141,7 +142,7 @@ final class SplicedDirection {
         }
     }
 
-    /** Stops moving data. Data in the pipe is still sent; then the pipe is closed. */
+    /** Stops reading new data into the pipe, and closes the pipe once its remaining data has been sent. */
     void stop() {
         stopped = true;
         if (!waiting) {

@@ -27,11 +27,11 @@ public interface Sweepable {
     void sweep(long nowNanos);
 
     /**
-     * Called when the proxy is stopping or any listener has closed. If this object is affected, it must finish its
-     * requests and then close.
+     * Called on every object when the proxy is stopping or a listener has closed. Each object checks whether this
+     * concerns it, and if so, finishes its requests and closes.
      *
-     * <p>A new connection may wait for its first request. In that case, {@link #sweep} is responsible for closing the
-     * connection later.
+     * <p>A connection that has not yet received its first request may stay open a little longer to wait for it. {@link
+     * #sweep} must then close that connection later.
      */
     void drain();
 
@@ -66,8 +66,8 @@ public interface Sweepable {
     }
 
     /**
-     * Returns the estimated heap use; see {@link Footprint}. Any growth must also be {@linkplain MemoryLedger#charge
-     * charged}.
+     * Returns this object's estimated heap use; see {@link Footprint}. Whenever that use grows, the implementation must
+     * also report the increase by calling {@link MemoryLedger#charge}.
      */
     default long heapBytes() {
         Channel channel = clientChannel();
@@ -85,7 +85,10 @@ public interface Sweepable {
     /** Calls {@code action} for each endpoint connection that currently serves only this client connection. */
     default void forEachEndpoint(Consumer<Channel> action) {}
 
-    /** Returns whether this process itself is receiving an upload from the client, instead of forwarding it. */
+    /**
+     * Returns whether the client is uploading a body that is consumed within this process, rather than forwarded to
+     * another server.
+     */
     default boolean receivesUploadLocally() {
         return false;
     }
@@ -100,8 +103,8 @@ public interface Sweepable {
     }
 
     /**
-     * Returns a counter for detecting stalled connections. It grows by the number of bytes forwarded. It may also fall
-     * when more data is queued, so only an increase means progress.
+     * Returns a value that callers compare over time to detect a stalled connection. Forwarding data raises the value,
+     * whereas queueing more data may lower it. Only an increase therefore counts as progress.
      */
     default long progressMark() {
         return 0;
@@ -116,8 +119,8 @@ public interface Sweepable {
     }
 
     /**
-     * Closes the connection and frees its buffers immediately. Afterwards, this object must report zero memory use,
-     * unless it has unregistered from the event loop.
+     * Closes the connection and frees its buffers immediately. By the time this method returns, the object must either
+     * have unregistered from the event loop or report zero memory use.
      */
     default void evict() {
         abort();

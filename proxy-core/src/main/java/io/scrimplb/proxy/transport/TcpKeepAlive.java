@@ -16,7 +16,10 @@ import org.slf4j.LoggerFactory;
  * mistaken for a dead one, because the peer's kernel answers the probes.
  */
 public record TcpKeepAlive(int idleSeconds, int intervalSeconds, int maxProbes) {
-    /** Gives up after 15 + 6 * 5 = 45 s. */
+    /**
+     * The default settings, which detect a dead peer after 45 s: 15 s of idleness, then six unanswered probes at
+     * intervals of 5 s.
+     */
     public static final TcpKeepAlive USUAL = new TcpKeepAlive(15, 5, 6);
 
     private static final Logger log = LoggerFactory.getLogger(TcpKeepAlive.class);
@@ -49,8 +52,8 @@ public record TcpKeepAlive(int idleSeconds, int intervalSeconds, int maxProbes) 
                 channel.config().setOption(probes, maxProbes);
                 channel.config().setOption(interval, intervalSeconds);
                 channel.config().setOption(ChannelOption.SO_KEEPALIVE, true);
-                // The order matters. If keepalive is already enabled when we set the idle time, Linux counts from the
-                // socket's last activity rather than from now.
+                // Set the idle time after enabling keepalive, so that Linux counts it from the socket's last activity.
+                // In the opposite order, it would be counted from now.
                 channel.config().setOption(idle, idleSeconds);
             }
         } catch (ChannelException e) {

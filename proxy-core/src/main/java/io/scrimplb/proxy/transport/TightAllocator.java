@@ -15,8 +15,8 @@ import io.netty.util.internal.PlatformDependent;
  */
 public final class TightAllocator extends AbstractByteBufAllocator {
     /**
-     * The shared allocator. It stops using Netty's pools once a quarter of the direct memory is in use. The pools
-     * retain freed memory, and would otherwise leave too little for data that is waiting to be sent.
+     * The shared instance. It uses Netty's buffer pools only while less than a quarter of the direct memory is in use.
+     * The pools hold on to freed memory, so letting them grow further could leave too little for other buffers.
      */
     public static final ByteBufAllocator INSTANCE = new TightAllocator(MemoryBudget.DIRECT_BYTES / 4);
 
@@ -51,7 +51,8 @@ public final class TightAllocator extends AbstractByteBufAllocator {
     public static int affordableReadBytes() {
         long used = unpooledBytes();
         int least = used < MemoryBudget.DIRECT_BYTES / 4 ? ReceiveBuffer.BYTES : SMALL_READ_BYTES;
-        // Large reads share a budget of 1/8 of direct memory. One read may take at most 1/6 of the remaining budget.
+        // Allow large reads only while unpooled buffers use less than 1/8 of direct memory. Give this read a sixth of
+        // the room left below that mark, so that some remains for other reads.
         long share = (MemoryBudget.DIRECT_BYTES / 8 - used) / 6;
         return (int) Math.max(least, Math.min(share, LARGE_READ_BYTES));
     }
@@ -73,7 +74,10 @@ public final class TightAllocator extends AbstractByteBufAllocator {
         return ByteBufAllocator.DEFAULT.heapBuffer(initialCapacity, maxCapacity);
     }
 
-    /** Returns true so that Netty uses this allocator when it copies a heap buffer to direct memory. */
+    /**
+     * Always returns true, although only some buffers are pooled. Netty must copy a heap buffer to direct memory before
+     * writing it, and uses this allocator for the copy only if it claims to pool.
+     */
     @Override
     public boolean isDirectBufferPooled() {
         return true;

@@ -7,10 +7,12 @@ import java.util.concurrent.CompletableFuture;
 /** An application that listens on a Unix socket. Thread-safe. */
 public interface UnixEndpoint extends LocalEndpoint {
     /**
-     * Starts to connect. The kernel looks up the socket's path on the disk, so the work must be done on another thread.
+     * Starts connecting to the socket. Looking up its path can block on disk I/O, so implementations must not connect
+     * on the calling thread.
      *
-     * @param result receives a connected channel that has not been registered with an event loop. The caller fails this
-     *     future when its timeout expires; the endpoint must then give up and close any channel that it has opened
+     * @param result to be completed with a connected channel that is not yet registered with an event loop. On a
+     *     timeout, the caller completes this future exceptionally; the implementation must then give up and close any
+     *     channel that it has opened
      */
     void connect(SocketApi api, CompletableFuture<Channel> result);
 }

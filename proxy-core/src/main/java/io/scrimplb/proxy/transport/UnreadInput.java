@@ -33,7 +33,10 @@ public final class UnreadInput {
         /** The equivalent of {@link UnreadInput#isAbsent} for this channel. */
         boolean hasNoUnreadInput();
 
-        /** Returns whether flow control may be blocking the sender because unread data has piled up. */
+        /**
+         * Returns whether this channel has buffered so much unread data that flow control may be keeping the remote
+         * side from sending more.
+         */
         boolean mayBlockSender();
     }
 
@@ -58,11 +61,12 @@ public final class UnreadInput {
     }
 
     /**
-     * Sends an immediate ACK, to prompt the server to send any data it is holding back. Costs a system call and a
-     * packet.
+     * Sends an immediate ACK, so that {@link #isAbsent} can detect stray data that the server has written but not yet
+     * sent. Costs a system call and a packet.
      *
      * <p>With Nagle's algorithm, a server holds back small writes until it gets an ACK (RFC 9293, 3.7.4). Linux would
-     * normally send that ACK with the next request, but {@link #isAbsent} must see the data before then.
+     * normally delay that ACK until our next request. The stray data would then arrive and be mistaken for that
+     * request's response.
      *
      * @return false if the ACK cannot be sent, in which case the connection must not be reused
      */

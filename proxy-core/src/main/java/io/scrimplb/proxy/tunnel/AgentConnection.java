@@ -30,8 +30,8 @@ final class AgentConnection extends TunnelConnection {
     static final String CONNECTED = "200";
 
     /**
-     * Ping interval of a busy connection, in timer ticks. The backend pings only to measure the round-trip time, so a
-     * long interval is enough.
+     * Ping interval of a busy connection, in timer ticks. Traffic already keeps such a connection alive, so these pings
+     * serve only to measure the round-trip time and can be infrequent.
      */
     private static final int PING_TICKS = 20;
 
@@ -59,9 +59,9 @@ final class AgentConnection extends TunnelConnection {
 
     /**
      * @param destinations resolves a requested target to a local destination
-     * @param full tests whether this process has no room for a stream that has just been added
-     * @param changed prompts the caller to check that the connection is still usable. Called on each timer tick, and
-     *     when the load balancer announces its shutdown
+     * @param full called for each new stream; returns true if this process has no room for it
+     * @param changed called on each timer tick and when the load balancer announces its shutdown, so that the
+     *     connection's owner can check whether it is still usable
      */
     AgentConnection(
             Channel channel,
@@ -209,9 +209,10 @@ final class AgentConnection extends TunnelConnection {
     }
 
     /**
-     * Connects a stream to the application, trying each address in order.
+     * Connects a stream to the application. If the first address fails, this method calls itself with the remaining
+     * addresses.
      *
-     * @param otherwise the error to send to the load balancer if {@code addresses} is empty
+     * @param otherwise the error to send to the load balancer if no address is left to try
      */
     private void connect(int streamId, List<InetSocketAddress> addresses, TunnelConnectError otherwise) {
         if (wanted(streamId) == null) {
@@ -231,8 +232,8 @@ final class AgentConnection extends TunnelConnection {
                                 loops.dialer().find(addresses.get(0)).orElse(null)),
                         new Application(streamId, addresses.get(0)),
                         cause -> {
-                            // Try the next address. If any address refuses the connection, that becomes the error to
-                            // report. A timeout says less, since the address (::1, for example) may not exist here.
+                            // Try the next address. If all fail, report a refusal in preference to a timeout. A timeout
+                            // may only mean that the address (::1, for example) does not exist on this machine.
                             boolean silent = otherwise != TunnelConnectError.REFUSED
                                     && Prober.Result.of(cause).isSilent();
                             connect(
@@ -251,8 +252,8 @@ final class AgentConnection extends TunnelConnection {
         StreamChannel client = channelFor(stream.id);
         EventLoops.limitBuffers(client);
         client.confirmReuseIf(() -> application.isActive() && loop.unreadInput().isAbsent(application));
-        // Pause reading until the relay starts, so that early data is not lost. Allow half-closure, so that an early
-        // end of input does not close the channel.
+        // Nothing handles input until the ByteRelay below starts, so pause reading until then. Also keep each channel
+        // open if its peer finishes sending, because data may still have to flow the other way.
         for (Channel side : List.of(client, application)) {
             side.config().setAutoRead(false);
             side.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, true);

@@ -39,8 +39,8 @@ final class AgentFlows {
     private static final long KEPT_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     /**
-     * A flow's first datagram is kept for a retry if it is no larger than this. If the application refuses the
-     * datagram, we resend it to the application's next address.
+     * The maximum size of a datagram that is kept for a retry. An application may have several addresses. We keep a
+     * copy of a flow's first datagram, so that we can send it to the next address if one refuses it.
      */
     private static final int MAX_SPARE_BYTES = 1_500;
 
@@ -76,8 +76,9 @@ final class AgentFlows {
     }
 
     /**
-     * Returns whether there is room for a UDP flow. At the limit, tries to make room by closing the flow that has been
-     * disconnected from the tunnel the longest.
+     * Returns whether there is room for the given UDP flow. Flows whose tunnel stream has broken are kept in case they
+     * resume, and count toward the limit. If the limit has been reached, the one that has waited longest is closed to
+     * make room.
      */
     boolean makeRoom(Key key) {
         if (flows.containsKey(key)) {

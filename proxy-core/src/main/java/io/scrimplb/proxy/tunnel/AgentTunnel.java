@@ -34,14 +34,14 @@ final class AgentTunnel {
     }
 
     /**
-     * The connect timeout, long enough for one SYN retransmission. TCP waits ever longer between retransmissions, so
-     * after an outage a fresh attempt connects sooner.
+     * The connect timeout. It is deliberately short, allowing only one SYN retransmission. TCP waits longer before each
+     * further retransmission, so giving up and starting again reconnects sooner after an outage.
      */
     private static final int CONNECT_MILLIS = 2_000;
 
     /**
-     * Timeout for opening a tunnel connection. Opening can take longer than the TLS handshake, because the load
-     * balancer does not answer until it has received this backend's announcement.
+     * Timeout for opening a tunnel connection. It allows for a wait after the TLS handshake: the load balancer stays
+     * silent until this backend's announcement of its applications has arrived, which is sent separately.
      */
     private static final long OPEN_SECONDS = 10;
 
@@ -119,11 +119,11 @@ final class AgentTunnel {
     }
 
     /**
-     * Returns the number that identifies a tunnel connection. At the load balancer, a new connection replaces any older
-     * connection with the same number.
+     * Returns the number that identifies a tunnel connection. At the load balancer, a new connection from this backend
+     * replaces any older one with the same number.
      *
-     * <p>This backend may reach the same load balancer at two addresses. The number therefore includes a hash of the
-     * address, so that the two tunnels do not keep replacing each other's connections.
+     * <p>If one load balancer has two addresses, this backend may open a tunnel to each. With plain slot numbers, the
+     * two tunnels would keep replacing each other's connections, so the number also includes a hash of the address.
      */
     private int numberOf(int slot) {
         return Math.floorMod(loadBalancer.hashCode(), Integer.MAX_VALUE / slots.length) * slots.length + slot;
@@ -190,8 +190,9 @@ final class AgentTunnel {
                 reason = "the connection was lost";
                 pauseMillis = PAUSE_MILLIS;
             } finally {
-                // Always schedule the next check for missing connections, even after an OutOfMemoryError. The delay
-                // prevents a tight reconnect loop if this connection closes immediately.
+                // No further connection attempt can start until pause() has run, so call it even after an
+                // OutOfMemoryError. Pausing after a successful attempt prevents a tight reconnect loop if the new
+                // connection closes immediately.
                 pause();
             }
         }

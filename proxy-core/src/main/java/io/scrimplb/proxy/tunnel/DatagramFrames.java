@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class DatagramFrames extends ChannelInboundHandlerAdapter implements DatagramLink.Carrier {
     /**
-     * The HTTP method that opens a tunnel stream for UDP. Older backends without UDP support refuse such a stream,
-     * because they accept only CONNECT.
+     * The HTTP method that opens a tunnel stream for UDP. It differs from the CONNECT used for TCP, so that an older
+     * backend without UDP support refuses the stream instead of treating it as TCP.
      */
     static final String METHOD = "CONNECT-UDP";
 
@@ -114,8 +114,8 @@ final class DatagramFrames extends ChannelInboundHandlerAdapter implements Datag
     }
 
     /**
-     * Sends the address of this backend's UDP socket to the load balancer. The application sees that address as the
-     * source of the datagrams.
+     * Tells the load balancer the local address of the UDP socket from which this backend forwards the stream's
+     * datagrams to the application.
      */
     void sendSource(InetSocketAddress source) {
         byte[] host = source.getAddress().getAddress();

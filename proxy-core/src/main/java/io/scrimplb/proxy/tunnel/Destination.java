@@ -35,8 +35,8 @@ public sealed interface Destination {
     }
 
     /**
-     * A listener in this process. The stream is passed to the listener without a socket, so no other program can
-     * impersonate the tunnel.
+     * A destination that is one of this process's own listeners. Tunnel streams are handed to it in memory. With a
+     * loopback socket, another local program could connect and pretend to be the tunnel.
      *
      * @param loop the event loop that serves the stream
      * @param first the initial channel handler, which the listener also uses for ordinary connections

@@ -8,9 +8,9 @@ import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
 
 /**
- * Passes tasks between event loops with batched wake-ups. The target loop is woken once, after the source loop has run
- * its pending tasks. Waking it for every task would cause a context switch per request when both loops share a
- * processor. Thread-safe.
+ * Submits tasks from one event loop to another without waking the receiving loop each time. That loop is woken once,
+ * when the submitting loop has finished its own pending work. This avoids a context switch per task when both loops
+ * share a processor. Thread-safe.
  */
 final class Handover implements Runnable {
     private static final FastThreadLocal<Handover> OF_THREAD = new FastThreadLocal<>() {

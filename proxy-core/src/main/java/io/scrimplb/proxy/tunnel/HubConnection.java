@@ -16,8 +16,8 @@ final class HubConnection extends TunnelConnection {
     private static final int PING_TICKS = 2;
 
     /**
-     * How long a connection may be idle before the load balancer sends a ping. This rarely happens, because the backend
-     * normally pings first.
+     * How long a connection may be idle before the load balancer pings the backend. This is a fallback, as the backend
+     * normally sends a ping of its own sooner.
      */
     private static final long REST_MILLIS = 35_000;
 
@@ -25,10 +25,11 @@ final class HubConnection extends TunnelConnection {
     private static final int MANY_STREAMS = 1 << 30;
 
     /**
-     * The burst limit for a backend's PING and SETTINGS frames. The sustained limit is one frame per timer tick.
+     * How many PING and SETTINGS frames a backend may send in a burst before it is disconnected. The allowance recovers
+     * by one frame per timer tick.
      *
-     * <p>Each such frame needs an acknowledgement. If the backend stopped reading, unlimited acknowledgements could
-     * exhaust our memory.
+     * <p>The load balancer must acknowledge each of these frames. Without a limit, a backend that keeps sending but
+     * never reads could fill the load balancer's memory with queued acknowledgements.
      */
     static final int MAX_QUESTIONS = 32;
 
@@ -47,8 +48,9 @@ final class HubConnection extends TunnelConnection {
     }
 
     /**
-     * Returns this connection's slot number, or -1 if the backend has not sent it yet. A backend gives each of its
-     * parallel connections a different slot. A new connection replaces the old connection in the same slot.
+     * Returns this connection's slot number, or -1 if the backend has not sent it yet. A backend keeps several
+     * connections open in parallel and numbers them. To replace one of them, it opens a new connection with the same
+     * number.
      */
     long slot() {
         return slot;
@@ -118,7 +120,8 @@ final class HubConnection extends TunnelConnection {
 
     @Override
     void tick() {
-        // Check whether all output has been sent before calling super.tick(), which may queue a ping.
+        // Read this first. super.tick() may queue a ping, which would count as unsent output and keep the connection
+        // from being closed below.
         boolean drained = writer.isDrained();
         super.tick();
         questions = Math.max(0, questions - 1);
@@ -134,8 +137,9 @@ final class HubConnection extends TunnelConnection {
 
     @Override
     long restMillis() {
-        // Keep the timer running until the "questions" counter has decayed. The counter detects floods of PING and
-        // SETTINGS frames. Without timer ticks to lower it, ordinary pings would eventually look like a flood.
+        // An idle connection may suspend its timer, but not while "questions" is high. That counter detects floods:
+        // each PING or SETTINGS frame raises it, and only timer ticks lower it. Without the ticks, ordinary pings would
+        // eventually add up to a flood.
         return backendRests && !retired && questions <= 1 ? REST_MILLIS : 0;
     }
 

@@ -24,7 +24,10 @@ final class HubTunnel {
     private final ByteAllowance datagrams;
     private final List<HubConnection> connections = new ArrayList<>();
 
-    /** The streams waiting for a connection, with their targets. Each is removed when its request times out. */
+    /**
+     * The streams to open as soon as a connection is ready, with their targets. If none becomes ready, a stream stays
+     * here until its request times out.
+     */
     private final Map<TunnelStream, TunnelTarget> waiting = new LinkedHashMap<>();
 
     private volatile int ready;
@@ -94,9 +97,9 @@ final class HubTunnel {
     }
 
     /**
-     * Stops using an old connection for new streams. Streams that are still connecting are queued for another
-     * connection. Established streams stay where they are, because the old connection may only be slow rather than
-     * dead.
+     * Retires a connection for which the backend has opened a replacement. The old connection gets no new streams, and
+     * streams that are still being opened on it are queued for another connection. Its established streams are left
+     * running, because it may still work.
      */
     private void replaced(HubConnection old) {
         old.retire();

@@ -34,7 +34,10 @@ final class ReceiveBacklog implements Sweepable {
         unread.take(others);
     }
 
-    /** Charges any unread data to the memory budget. Call this when the channel's handlers stop reading. */
+    /**
+     * Call this when the stream's handlers stop reading. If data is left in this backlog, it counts against the memory
+     * budget from now on.
+     */
     void keepRest() {
         if (!unread.isEmpty() && sweepIndex == NOT_SWEPT) {
             loop.addToSweep(this);

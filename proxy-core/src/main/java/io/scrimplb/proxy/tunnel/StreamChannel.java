@@ -112,8 +112,8 @@ final class StreamChannel extends AbstractChannel implements DuplexChannel, Unre
     }
 
     /**
-     * Returns whether the peer may be blocked by flow control. Window updates are sent in batches, so this is possible
-     * even if our buffer is only a quarter full.
+     * Returns whether the peer may have used up its flow-control window. That can happen with as little as a quarter of
+     * the window unread here, because bytes that have already been read are credited back to the peer only in batches.
      */
     @Override
     public boolean mayBlockSender() {
@@ -221,7 +221,8 @@ final class StreamChannel extends AbstractChannel implements DuplexChannel, Unre
      */
     void written(int buffers) {
         for (int i = 0; i < buffers; i++) {
-            // Fetch the queue each time, because a listener may close the channel.
+            // remove() runs the write's listeners. One of them may close the channel, after which outboundBuffer()
+            // returns null, so check on every iteration.
             ChannelOutboundBuffer queue = unsafe().outboundBuffer();
             if (queue == null) {
                 return;
@@ -408,8 +409,9 @@ final class StreamChannel extends AbstractChannel implements DuplexChannel, Unre
     }
 
     /**
-     * Returns the exception for a connect timeout. If the tunnel was up, the exception blames the endpoint. Otherwise
-     * it blames the tunnel, so that the request can be queued and retried.
+     * Returns the exception for a connection attempt that timed out. If the tunnel was working from the start of the
+     * attempt, this is an ordinary connect timeout, which counts as a failure of the endpoint. Otherwise it is a {@code
+     * TunnelException}, which allows the request to be queued and retried.
      */
     private IOException late() {
         return stream != null && stream.hasBegunAtOnce()

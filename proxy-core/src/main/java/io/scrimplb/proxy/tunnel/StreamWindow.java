@@ -69,8 +69,8 @@ final class StreamWindow {
         boolean limits = nowNanos - sinceNanos < 2 * (roundTripNanos + THREADS_NANOS);
         readBytes = 0;
         sinceNanos = nowNanos;
-        // Double the window only if it is the bottleneck. After doubling, the shared budget must still have room for a
-        // second window of the same size.
+        // Double the window only if it limits throughput. Doubling takes "bytes" from the budget that streams share.
+        // Require three times that amount, so that enough is left for another stream to grow just as large.
         if (!limits || bytes >= MAX_BYTES || 3L * bytes > budget.leftBytes) {
             return 0;
         }

@@ -44,8 +44,8 @@ public final class TunnelAgent implements AutoCloseable {
     private static final long STREAM_HEAP_BYTES = 2 * Footprint.SOCKET;
 
     /**
-     * Keeps one Unix socket from taking all tunnel streams. A socket may use at most four streams for every stream that
-     * is still free.
+     * Keeps one application's Unix socket from using up the limit on tunnel streams. The number of streams to that
+     * socket may be at most this multiple of the unused capacity. A single socket can therefore take 80% of the limit.
      */
     private static final int SHARE_OF_FREE = 4;
 
@@ -108,7 +108,10 @@ public final class TunnelAgent implements AutoCloseable {
         loops.dialer().refuse(adminAddresses);
     }
 
-    /** Returns the tunnel thread with its dialer and memory budget, so that streams can be served on it. */
+    /**
+     * Returns the single event loop on which all tunnels run. Code that serves tunnel streams can use it to share their
+     * thread and memory budget.
+     */
     public EventLoops loops() {
         return loops;
     }

@@ -58,8 +58,9 @@ abstract class TunnelConnection {
     static final long TICK_MILLIS = 500;
 
     /**
-     * How long the peer may be silent, in timer ticks, before another connection is tried. Silence suggests a broken
-     * connection, because the load balancer pings every second while streams are open.
+     * After this many timer ticks without data from the peer, the connection is suspected to be broken and another one
+     * is tried. A working connection with open streams is not silent for that long, because the load balancer pings
+     * every second.
      */
     private static final int DOUBTFUL_TICKS = 5;
 
@@ -164,8 +165,9 @@ abstract class TunnelConnection {
     /**
      * Returns the shortest measured ping time, or 0 if there is none yet.
      *
-     * <p>Flow-control windows are sized from this value. An average would include time spent in queues, which would
-     * enlarge the windows and make the queues longer still.
+     * <p>The longer this time, the larger the flow-control windows. Using the average instead of the minimum would
+     * cause a feedback loop: larger windows let more data queue up, which delays the pings and enlarges the windows
+     * again.
      */
     final long roundTripNanos() {
         return roundTripNanos == Long.MAX_VALUE ? 0 : roundTripNanos;
@@ -194,8 +196,9 @@ abstract class TunnelConnection {
     }
 
     final void abort(WireStream stream) {
-        // The error code tells the peer what to do with its buffered data. CONNECT_ERROR means "deliver it": the
-        // application's last bytes may still be useful. CANCEL means "discard it": the client has gone.
+        // The error code tells the peer what to do with the data that it has buffered. A backend sends CONNECT_ERROR
+        // ("deliver it"), because the application's last bytes may still be useful to the client. A load balancer sends
+        // CANCEL ("discard it"), because the client has gone.
         stream.reset(backend ? Http2Error.CONNECT_ERROR : Http2Error.CANCEL);
     }
 
@@ -216,8 +219,7 @@ abstract class TunnelConnection {
     }
 
     /**
-     * Returns how long this connection's timer may sleep while there are no streams, or 0 if the timer must keep
-     * ticking at its normal rate.
+     * Returns the longer timer interval to use while the connection has no streams, or 0 to keep the normal interval.
      */
     abstract long restMillis();
 
@@ -286,8 +288,8 @@ abstract class TunnelConnection {
     }
 
     /**
-     * Handles a DATA frame. Frames for a reset stream are silently ignored. Error replies would pile up if the peer
-     * stopped reading.
+     * Handles a DATA frame. A frame for a stream that has been reset is dropped without an error reply, because such
+     * replies would pile up in memory if the peer kept sending but stopped reading.
      */
     private void data(int streamId, ByteBuf bytes, int length, boolean ends) throws Http2Exception {
         receivedBytes += length;

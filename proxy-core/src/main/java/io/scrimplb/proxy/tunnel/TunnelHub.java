@@ -78,7 +78,8 @@ public final class TunnelHub implements Dialer.Tunnels, AutoCloseable {
     }
 
     /**
-     * @param earlyLimit how long to keep a connection open while its backend is not yet registered with {@code bind}
+     * @param earlyLimit how long a new tunnel connection may wait for {@code bind} to assign its backend an address,
+     *     before the connection is closed
      */
     TunnelHub(Duration earlyLimit) {
         this.earlyLimit = earlyLimit;
@@ -242,8 +243,8 @@ public final class TunnelHub implements Dialer.Tunnels, AutoCloseable {
     }
 
     /**
-     * Returns an executor on the tunnel thread, for liveness checks. If that thread has not started, tasks run on the
-     * caller's thread.
+     * Returns an executor with which a watchdog can check that the tunnel thread responds. If that thread is not
+     * running, it cannot be stuck, so tasks simply run on the caller's thread.
      */
     public Executor thread() {
         return task -> {
@@ -263,10 +264,7 @@ public final class TunnelHub implements Dialer.Tunnels, AutoCloseable {
         }
     }
 
-    /**
-     * Returns the tunnel thread's event loop. If the hub is closed, returns {@code ifClosed} instead; the caller's
-     * stream will then time out without opening.
-     */
+    /** Returns the tunnel thread's event loop, or {@code ifClosed} if the hub is closed. */
     private EventLoop loopOr(EventLoop ifClosed) {
         try {
             return loop();

@@ -40,8 +40,8 @@ final class TunnelStream {
     // ---- Called by the channel, on its event loop
 
     /**
-     * Returns whether a working tunnel connection was available immediately. If not, a connect timeout may be the
-     * tunnel's fault and must not count against the endpoint.
+     * Returns whether this stream was opened on a healthy tunnel without having to wait for one. Only then can a
+     * connect timeout be blamed on the endpoint rather than on the tunnel.
      */
     boolean hasBegunAtOnce() {
         WireStream at = wire;
@@ -72,7 +72,8 @@ final class TunnelStream {
 
     /**
      * Marks the start of a new request or response on a reused stream, by setting {@link TunnelWriter#REUSE_MARK} on
-     * the next DATA frame. Does nothing while earlier data is still queued, because the wrong frame would be marked.
+     * the next DATA frame. If data from the previous message is still queued, the next frame would belong to that
+     * message, so no mark is sent at all.
      */
     void mark() {
         ask(() -> {
@@ -234,8 +235,9 @@ final class TunnelStream {
     }
 
     /**
-     * Tells the channel that the peer has flagged the start of a new request or response with {@link
-     * TunnelWriter#REUSE_MARK}. Bytes received before the flag are delivered first.
+     * Handles a {@link TunnelWriter#REUSE_MARK}, with which the peer marks where the next request or response begins on
+     * a reused stream. Delivers the bytes that came before the mark to the channel, and then notifies the channel of
+     * the mark.
      */
     void marked() {
         passOn();
@@ -278,8 +280,8 @@ final class TunnelStream {
     }
 
     /**
-     * Schedules a task on the channel's event loop. The task never runs inline, because the channel's handlers can have
-     * arbitrary side effects.
+     * Schedules a task on the channel's event loop. The task is queued even if we are already on that loop. It invokes
+     * the channel's handlers, which could otherwise call back into the tunnel in the middle of an operation.
      */
     private boolean tell(Runnable task) {
         return Handover.run(tunnels, channel.eventLoop(), task);

@@ -7,8 +7,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The destination that a load balancer requests through a tunnel. The load balancer cannot specify an IP address. It
- * sends a host number, which only the backend can resolve.
+ * The destination to which a load balancer asks a backend to connect a tunnel stream. The host is given as an opaque
+ * number that the backend looks up, so the load balancer cannot make it connect to arbitrary IP addresses.
  *
  * @param host the host number from {@link TunnelAddress#hostOf}, or 0 for the backend itself
  * @param udp whether the port is a UDP port. TCP and UDP ports with the same number are different targets

@@ -36,9 +36,9 @@ final class WireStream {
     boolean marksNextFrame;
 
     /**
-     * True while the load balancer waits for the backend to confirm that this stream is safe to reuse for another
-     * request. The backend confirms by echoing the {@code REUSE_MARK} flag. At any other time, the load balancer
-     * ignores that flag.
+     * Whether the load balancer is waiting for the backend to echo the {@code REUSE_MARK} flag. The load balancer sends
+     * this flag when it reuses a stream for another request, and the echo confirms that the reuse is safe. A flag that
+     * the load balancer receives while this field is false is ignored.
      */
     boolean expectsMark;
 

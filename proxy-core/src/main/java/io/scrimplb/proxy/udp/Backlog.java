@@ -13,8 +13,9 @@ final class Backlog {
     static final int MAX_DATAGRAMS = 256;
 
     /**
-     * Every flow may queue one datagram of up to this size, even if the port's queue limit has been reached. This lets
-     * new clients in during a flood. The memory is included in {@link Footprint#FLOW}.
+     * The first datagram in a flow's queue is exempt from the port's limit on queued bytes if it is no larger than
+     * this. A new client can therefore queue a datagram even during a flood. The memory is budgeted as part of each
+     * flow's fixed cost, {@link Footprint#FLOW}.
      */
     static final int FREE_BYTES = 1_500;
 

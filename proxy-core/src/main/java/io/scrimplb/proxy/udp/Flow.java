@@ -119,7 +119,8 @@ final class Flow {
         try {
             return DatagramIo.send(socket, datagram, peer);
         } catch (IOException e) {
-            // Drop the reply. The client's address may be spoofed and impossible to route to.
+            // Just drop the reply. Send errors are to be expected, because a UDP client can forge a source address to
+            // which there is no route.
             return false;
         }
     }

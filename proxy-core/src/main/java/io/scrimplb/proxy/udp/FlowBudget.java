@@ -37,10 +37,9 @@ public final class FlowBudget {
     }
 
     /**
-     * Returns how many flows one UDP port may have right now. All ports share one capacity. A port may take 80% of what
-     * the other ports leave free, so that a flood cannot use up everything.
-     *
-     * <p>TCP traffic has priority over UDP flows: the capacity shrinks as TCP uses more memory.
+     * Returns the maximum number of flows that one UDP port may have right now. All UDP ports share a total limit,
+     * which shrinks when TCP connections need the memory. A port may use 80% of what the other ports are not using, so
+     * that a flood on one port leaves room for new flows on the others.
      *
      * @param own the port's current number of flows
      */

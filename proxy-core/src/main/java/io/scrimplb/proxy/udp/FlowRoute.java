@@ -41,7 +41,10 @@ final class FlowRoute implements DatagramLink.Events {
      */
     static final long SETTLE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** How long a draining or removed endpoint must be silent before the flow detaches from it. */
+    /**
+     * A UDP flow stays with a draining or removed endpoint while that endpoint keeps replying. It detaches once no
+     * datagram has come from the endpoint for this long.
+     */
     static final long LEAVE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private final Flow flow;
@@ -52,8 +55,8 @@ final class FlowRoute implements DatagramLink.Events {
     private final long number;
 
     /**
-     * The current endpoint, or null if there is none. After a process handover, it is also null if the new process does
-     * not know the flow's endpoint.
+     * The current endpoint, or null if there is none. A flow inherited from a previous proxy process can have an open
+     * link while this is null, if its endpoint is not in this process's configuration.
      */
     private @Nullable Endpoint endpoint;
 
@@ -78,8 +81,8 @@ final class FlowRoute implements DatagramLink.Events {
     private long openedNanos;
 
     /**
-     * When the endpoint last sent a datagram or was seen to be usable. The {@code LEAVE_NANOS} timeout is measured from
-     * this time.
+     * The last time that there was a reason to stay with the endpoint: it either sent a datagram or was still eligible
+     * for traffic. The flow detaches from it after {@code LEAVE_NANOS} without either.
      */
     private long wantedNanos;
 
@@ -107,8 +110,9 @@ final class FlowRoute implements DatagramLink.Events {
             } else if (link == present) {
                 port.dropped(DropReason.CONGESTED);
             } else {
-                // UDP reports errors late, so this failure belongs to an earlier datagram that the endpoint refused.
-                // The link is now closed. Retry the current datagram.
+                // The send failed and closed the link. The endpoint actually refused an earlier datagram, but a UDP
+                // socket reports that only on a later operation. The current datagram was never sent, so forward it
+                // again on a new link.
                 flow.forward(datagram);
             }
         } else if (!backlog.add(datagram)) {
@@ -229,8 +233,8 @@ final class FlowRoute implements DatagramLink.Events {
     }
 
     /**
-     * Marks the endpoint as reachable, because it has either replied or not refused any datagram. Some UDP applications
-     * never reply.
+     * Marks the endpoint as reachable. Called on its first reply. Since some UDP applications never reply, it is also
+     * called once the link has been open for a while without an error.
      */
     private void settle() {
         settled = true;
@@ -301,8 +305,8 @@ final class FlowRoute implements DatagramLink.Events {
         if (nowNanos - wantedNanos >= LEAVE_NANOS || (health != null && health.isHeld())) {
             leave();
         } else if (health != null && health.has(EndpointFact.LEAVING)) {
-            // The backend is shutting down. Stop counting this flow as a request in flight, so that it does not delay
-            // the shutdown. Keep forwarding datagrams, because the application may keep running.
+            // The Scrimp backend process is shutting down and waits for its requests in flight, so stop counting this
+            // flow as one. Keep forwarding datagrams, because the application is a separate process and may stay up.
             attempt.end(Outcome.ANSWERED);
         } else if (health != null && endpoint != null && attempt.endpoint() == null) {
             count(endpoint);

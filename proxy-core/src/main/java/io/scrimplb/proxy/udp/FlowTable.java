@@ -22,7 +22,10 @@ import org.jspecify.annotations.Nullable;
  * @param <F> the type of flow, compared by identity
  */
 final class FlowTable<F> {
-    /** How long a flow counts as in use after its last datagram. WireGuard sends a keepalive every 25 s. */
+    /**
+     * How long a flow counts as in use after its last datagram. This is long enough to keep an idle WireGuard session,
+     * which sends a keepalive every 25 s.
+     */
     static final long IN_USE_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     /**
@@ -32,8 +35,8 @@ final class FlowTable<F> {
     static final long GRACE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     /**
-     * The number of slots that are always available to new flows, even if long-running flows have used up the port's
-     * capacity.
+     * The table may exceed its capacity until it holds this many flows that are not yet established. This lets new
+     * clients in even when established flows take up all the room.
      */
     static final int MIN_PROBATION = 16;
 

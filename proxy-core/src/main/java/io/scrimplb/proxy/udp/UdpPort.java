@@ -54,8 +54,8 @@ public final class UdpPort implements DatagramService, Sweepable {
     private static final int FIRST_TUNNEL_ROOM = 1_024;
 
     /**
-     * Sets the growth rate of the limit on tunnelled flows. With a value of 32, each increase adds 1/32 of the current
-     * limit.
+     * The limit on tunnelled flows is raised in steps until the backend refuses a flow. Each step adds the current
+     * limit divided by this value.
      */
     private static final int TUNNEL_GROWTH_PART = 32;
 
@@ -161,9 +161,9 @@ public final class UdpPort implements DatagramService, Sweepable {
                 || context.bans().contains(client)
                 || !to.admits(client, null)
                 || dialer.breakLoop(sender, port)
-                // Refuse datagrams whose source address is one of the endpoints. With such a spoofed source, the
-                // application's replies would be sent back to the application, which could answer them in an endless
-                // loop.
+                // Refuse datagrams that claim to come from one of the application's own endpoints. An attacker could
+                // forge that source address to have the application's reply delivered to the application itself,
+                // starting an endless loop of replies.
                 || to.endpoints().stream()
                         .anyMatch(endpoint -> endpoint.address().equals(sender))) {
             dropped(DropReason.REFUSED);
@@ -206,8 +206,8 @@ public final class UdpPort implements DatagramService, Sweepable {
     }
 
     /**
-     * Lowers the flow limit after a backend has refused a flow. The lower limit causes old flows to be evicted, which
-     * also frees capacity on the backend.
+     * Called when the backend at the other end of a tunnel has no room for another flow. Lowers this port's own flow
+     * limit, so that it evicts old flows and thereby makes room on the backend.
      */
     void tunnelIsFull() {
         tunnelRoom = Math.max(FlowTable.MIN_PROBATION, Math.min(tunnelRoom, table.size() / 4 * 3));
@@ -236,8 +236,8 @@ public final class UdpPort implements DatagramService, Sweepable {
     /**
      * Records that a flow was just used.
      *
-     * @param lasting true if the client has kept sending after its first request. Such flows can be protected from
-     *     eviction
+     * @param lasting true if the client has kept sending after its first request. This marks an ongoing session rather
+     *     than a single query, and makes the flow eligible for protection from eviction
      */
     void used(Flow flow, boolean lasting) {
         if (!table.used(flow) && lasting) {
@@ -304,8 +304,9 @@ public final class UdpPort implements DatagramService, Sweepable {
     }
 
     /**
-     * Frees memory by ending all flows that are not yet established. If there are no such flows, ends the least
-     * recently used half of the established flows.
+     * Frees memory by ending flows. A flow can become "established" once its client keeps sending, and such flows are
+     * spared if possible: only the others are ended. If all flows are established, the least recently used half is
+     * ended.
      */
     @Override
     public void evict() {
@@ -359,8 +360,9 @@ public final class UdpPort implements DatagramService, Sweepable {
             handedOver = false;
             flows.values().forEach(flow -> flow.route.read(true));
             Set<Integer> unused = new HashSet<>(before.descriptors());
-            // Restore the most important flows first, because only the first flows get protection from eviction. Then
-            // touch the flows in reverse, so that the LRU order also reflects their importance.
+            // The saved flows are ordered most important first. Restore them in that order, because only a limited
+            // number can be protected from eviction. Then mark them as used in reverse order, so that the most
+            // important flow ends up as the most recently used.
             List<Flow> resumed = new ArrayList<>();
             for (SavedFlow one : saved) {
                 Flow flow = resume(one);

@@ -6,8 +6,9 @@
  * keep. {@link io.scrimplb.proxy.udp.FlowBudget} limits the flows of all ports together. {@code Flow} handles the
  * client side, and {@code FlowRoute} the endpoint side.
  *
- * <p>UDP source addresses are easy to spoof, so two precautions apply. Flows do not count towards per-client limits. A
- * new flow cannot evict an active, established flow.
+ * <p>UDP source addresses are easy to spoof. Flows therefore do not count towards per-client limits, or an attacker
+ * could use up a victim's allowance. Nor can a new flow evict an active, established one, or a flood could push out
+ * real clients.
  */
 @NullMarked
 package io.scrimplb.proxy.udp;

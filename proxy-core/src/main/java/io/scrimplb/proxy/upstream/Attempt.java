@@ -34,8 +34,9 @@ import org.slf4j.LoggerFactory;
  */
 public final class Attempt {
     /**
-     * Once a request has three connection attempts in progress, it skips endpoints that are known to be unreachable.
-     * Otherwise, a network outage would make every request try every endpoint, exhausting the file descriptors.
+     * When connecting is slow, a request tries further endpoints in parallel, as a last resort even those marked
+     * unreachable. It skips the unreachable ones once this many attempts are in progress. Otherwise, a network outage
+     * would make every request try every endpoint, exhausting the file descriptors.
      */
     private static final int MAX_HOPELESS = 3;
 
@@ -68,8 +69,8 @@ public final class Attempt {
     private int busyConnects;
 
     /**
-     * If this attempt has reported a late response, the detector that received the report. Otherwise null. The detector
-     * must be told when the response arrives.
+     * The detector that was told that this attempt is being kept waiting by its endpoint, or null if none was. The same
+     * detector must be told when the response arrives.
      */
     private @Nullable BlockedWorkerDetector awaitedWorker;
 
@@ -91,8 +92,8 @@ public final class Attempt {
     private boolean endpointExpected;
 
     /**
-     * Whether the application has gained an endpoint since {@link #upstream} was set. If so, the request can try that
-     * endpoint instead of failing.
+     * Whether the latest configuration has an endpoint for this application that is missing from {@link #upstream}. If
+     * so, a request that has run out of endpoints can still try the new one.
      */
     private boolean outdated;
 
@@ -223,8 +224,8 @@ public final class Attempt {
     }
 
     /**
-     * Removes the request from the queue if an endpoint is available. Endpoints that the request has already tried are
-     * considered again, unless they are known to be unreachable.
+     * Checks whether an endpoint has become available for this queued request, and if so, ends the wait. Endpoints that
+     * the request tried earlier may have recovered, so they are eligible again unless they are marked unreachable.
      *
      * @param now the application's newest configuration
      * @return whether an endpoint is available
@@ -236,8 +237,8 @@ public final class Attempt {
         Endpoint found = now.balancer().pick(pick);
         if (found == null
                 || found.state().health().ejection().isUnreachable()
-                // A request that got no answer has few retries, so do not spend one on an endpoint that keeps dropping
-                // connections.
+                // A request that was already sent but never answered may be retried only a few times. Do not waste a
+                // retry on an endpoint that keeps dropping connections.
                 || (sent.isUnanswered() && found.state().health().stall().isBroken())
                 || EndpointChoice.isWorthWaiting(now, pick, found)) {
             return false;
@@ -313,7 +314,10 @@ public final class Attempt {
         begin(endpoint);
     }
 
-    /** Begins another attempt on an endpoint that was already tried. This does not count as a retry. */
+    /**
+     * Tries the same endpoint again without using up one of the request's retries. This is for failures that are not
+     * the endpoint's fault, such as an idle connection closing just as the request was sent.
+     */
     public void again(Endpoint endpoint) {
         begin(endpoint);
     }
@@ -360,9 +364,10 @@ public final class Attempt {
     }
 
     /**
-     * Records that the response or session has no known end. After a few seconds, it will count as a long-lived stream.
+     * Records that the response or TCP session could go on indefinitely. If it lasts more than a few seconds, it is
+     * classified as a long-lived stream, which draining does not wait for.
      *
-     * @param isStream true to skip that delay, for example for a WebSocket
+     * @param isStream true to classify it as a stream immediately, as for a WebSocket
      */
     public void openEnded(boolean isStream) {
         openEnded = true;
@@ -401,9 +406,9 @@ public final class Attempt {
     }
 
     /**
-     * Returns whether a paused download must be aborted to free its endpoint. This is the case if the endpoint is being
-     * drained or replaced. It is also the case if other requests seem to be waiting for a worker, unless the
-     * application has configured its own timeout for pauses.
+     * Returns whether a download that the client has paused must be aborted to free its endpoint. It must be aborted if
+     * the endpoint is being drained or replaced. If the application has no timeout of its own for such pauses, the
+     * download is also aborted when other requests seem to be waiting for the endpoint's workers.
      */
     public boolean mustFreeEndpoint() {
         if (current == null || upstream == null) {
@@ -413,7 +418,8 @@ public final class Attempt {
         if (state.retired() || state.health().isExcluded() || state.health().has(EndpointFact.LEAVING)) {
             return true;
         }
-        // Child load balancers and file servers decide for themselves when to free a worker.
+        // Do not abort the download if the endpoint is a child load balancer or a file server, which free their own
+        // workers, or if the application has its own timeout for pauses.
         if (current.isChild()
                 || current.mayChangePath()
                 || upstream.health().timeouts().tunnelIdle().isPresent()) {
@@ -456,8 +462,8 @@ public final class Attempt {
     }
 
     /**
-     * Returns whether the retry timeout has expired, so that another endpoint should be tried. Always false for a
-     * sticky session.
+     * Returns whether the request has waited so long for a response that another endpoint should be tried. Always false
+     * if no retry timeout is configured, or if a sticky session ties the request to its endpoint.
      *
      * @param askedNanos when the request was sent
      */
@@ -486,9 +492,8 @@ public final class Attempt {
         if (endpoint == session && !stopped) {
             return false;
         }
-        // Connecting is slow, so consider trying a second endpoint in parallel. Do not resort to an unhealthy or
-        // unchecked endpoint unless the first endpoint seems to be down. The delay may be nothing more than a lost
-        // packet.
+        // Connecting is slow, so consider trying a second endpoint in parallel. The delay may be nothing more than a
+        // lost packet, so an unhealthy or unchecked endpoint is worth trying only if the first one seems to be down.
         Standing least = opening >= MAX_HOPELESS ? Standing.UNHEALTHY : Standing.UNREACHABLE;
         Standing best = pick.bestStanding(among.endpoints());
         return best.isAtLeast(least) && (stopped || best.isAtLeast(Standing.DOUBTED) || best == Standing.UNREACHABLE);
@@ -503,8 +508,9 @@ public final class Attempt {
     }
 
     /**
-     * Records a successful connection, and makes {@code endpoint} the current endpoint. The current endpoint can change
-     * here if several connections were being opened in parallel.
+     * Records a successful connection to {@code endpoint}. A request may be connecting to several endpoints in
+     * parallel, so this need not be the endpoint that was picked last. In either case, the request continues with
+     * {@code endpoint}.
      */
     public void connected(Endpoint endpoint, long tookNanos) {
         endpoint.state().connected(loop.now());
@@ -527,8 +533,8 @@ public final class Attempt {
                 && endpoint.state().health().ejection().isBusy(loop.now())
                 && busyConnects++ < MAX_BUSY_CONNECTS;
         if (busy) {
-            // The endpoint is alive, but its accept backlog is full. Try it again unless a better endpoint is
-            // available.
+            // The endpoint is alive, so the timeout suggests that its accept backlog is full. A request normally skips
+            // endpoints that it has already tried; make this one eligible again.
             pick.allow(endpoint);
         }
         boolean blamed = !busy && (tls || Prober.Result.of(cause).blamesEndpoint());
@@ -570,8 +576,8 @@ public final class Attempt {
     /**
      * Ends the current attempt after a child load balancer has declined to process the request.
      *
-     * <p>No queued request is woken. The child would decline that request too, which would wake another, and so on in a
-     * busy loop.
+     * <p>Ending an attempt normally wakes a queued request to use the freed slot, but this method does not. The child
+     * would decline that request too, which would wake another, and so on in a busy loop.
      *
      * @param soon whether the child expects to have an endpoint soon
      */

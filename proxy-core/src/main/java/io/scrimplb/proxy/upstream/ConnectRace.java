@@ -34,7 +34,10 @@ public final class ConnectRace {
             return begunNanos;
         }
 
-        /** Sets the handle for cancelling the connection attempt, which may already have finished. */
+        /**
+         * Stores the handle with which this connection attempt can be cancelled. It is harmless to call this after the
+         * attempt has finished.
+         */
         public void by(PendingConnection begun) {
             connecting = begun;
         }
@@ -76,9 +79,10 @@ public final class ConnectRace {
     }
 
     /**
-     * Stops waiting for the connections that are still being opened.
+     * Ends the race, so that the request no longer waits for the connections still being opened.
      *
-     * @param keep true to let them finish connecting (see {@link PendingConnection#leave}), false to cancel them
+     * @param keep false to cancel those attempts; true to let them continue, in order to learn whether their endpoints
+     *     are reachable (see {@link PendingConnection#leave})
      */
     public void stop(boolean keep) {
         while (!entrants.isEmpty()) {

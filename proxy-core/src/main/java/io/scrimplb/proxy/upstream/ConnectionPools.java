@@ -27,14 +27,16 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
     /**
      * Once a pool has reached this size, opening a new connection closes the oldest idle connection.
      *
-     * <p>A client cannot use connections that are reserved for other clients, so the pool would otherwise keep growing.
-     * Many servers dedicate a worker to each idle connection, and have only 150 to 200 workers.
+     * <p>A connection that has carried a request body may be reused only by the same client. Other clients have to open
+     * new connections, so without this limit the pool would keep growing. Many servers dedicate a worker to each idle
+     * connection, and have only 150 to 200 workers.
      */
     private static final int MAX_PASSED_OVER = 32;
 
     /**
-     * The minimum idle time before a pooled connection may be closed to make room for a new one. This lets an active
-     * client keep its reserved connections between requests.
+     * When a request can use none of the pooled connections and opens a new one, the oldest is closed if it has been
+     * idle for longer than this. The delay lets a client keep the connections reserved for it during a short pause
+     * between requests.
      */
     private static final long REPLACEABLE_NANOS = 1_000_000_000L;
 
@@ -45,9 +47,9 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
     private static final int MAX_IDLE_PER_LOOP = 4096;
 
     /**
-     * The maximum number of idle connections with an {@linkplain Connection#isWide enlarged} receive buffer. Without
-     * this cap, one slow client could fill many large buffers with unread responses and exceed the per-client limit on
-     * kernel memory.
+     * The maximum number of idle connections with an {@linkplain Connection#isWide enlarged} receive buffer. If many
+     * such connections were reused for one slow client, their buffers would fill with unread responses and exceed the
+     * per-client limit on kernel memory.
      */
     private static final int MAX_WIDE_PER_LOOP = 8;
 
@@ -58,8 +60,9 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
     public static final long MAX_IDLE_NANOS = 25_000_000_000L;
 
     /**
-     * Limits how fast idle connections are closed to free an endpoint's workers, in case the {@link
-     * BlockedWorkerDetector} is wrong. The limit is per sweep, and amounts to 100 connections per second.
+     * The pool closes idle connections that the {@link BlockedWorkerDetector} suspects of tying up an endpoint's
+     * workers. The detector can be wrong, so at most this many are closed between two periodic sweeps, or 100 per
+     * second.
      */
     private static final int MAX_UNWANTED = 25;
 
@@ -98,8 +101,9 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
         boolean isWide();
 
         /**
-         * Tries to shrink the receive buffer to its initial size. Returns false if shrinking it would cost more than
-         * opening a new connection.
+         * Tries to shrink the kernel's receive buffer to its initial size, and returns whether it is now small. The
+         * buffer is left alone on a low-latency connection, where the endpoint could overflow a shrunken buffer and
+         * cause costly retransmissions.
          */
         boolean narrow();
 
@@ -121,8 +125,9 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
     /**
      * Takes a connection from the pool.
      *
-     * <p>Sending a request body reserves a connection for that client. So a request with a body prefers a connection
-     * that its client has already reserved. Other requests prefer an unreserved connection.
+     * <p>To prevent request smuggling, a connection that has carried a request body is reserved for the client that
+     * sent the body. To keep the number of reserved connections low, a request with a body prefers one that is already
+     * reserved for its client. Requests without a body prefer an unreserved connection.
      *
      * @param sender identifies the client; see {@link Connection#owner}
      * @param maxIdleNanos the longest acceptable idle time
@@ -154,7 +159,10 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
         return null;
     }
 
-    /** Closes an idle connection that would block a new connection, which may belong to another event loop. */
+    /**
+     * Closes the oldest idle connection to an endpoint that has only one worker. The idle connection occupies that
+     * worker, so the endpoint could not serve a new connection.
+     */
     private void closeBlocking(EndpointState endpoint) {
         List<C> pool = pools.get(endpoint);
         if (pool != null && !pool.isEmpty() && unwanted < MAX_UNWANTED) {
@@ -164,10 +172,10 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
     }
 
     /**
-     * Decides whether to close the oldest idle connection before opening a new connection.
+     * Decides whether to close the oldest idle connection before opening a new one.
      *
-     * <p>A connection that has carried a request body is reserved for the same client. Such connections would otherwise
-     * accumulate in the pool, and each may tie up a worker on the endpoint.
+     * <p>A request may need a new connection because all idle ones are reserved for other clients. If none were ever
+     * closed in exchange, the pool would keep growing, and each idle connection may tie up a worker on the endpoint.
      */
     private boolean shouldMakeRoom(EndpointState endpoint, List<C> pool, long nowNanos) {
         return pool.size() >= MAX_PASSED_OVER
@@ -212,7 +220,8 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
             worker.servedNew(nowNanos);
         }
         if (worker.hasSingleWorker(nowNanos)) {
-            // Do this before counting the requests in flight, so that no request can start unnoticed in between.
+            // An idle connection occupies the endpoint's only worker, so give new requests a way to close it. Do this
+            // before reading inFlight() below. Every new request is then either counted there or sees the closer.
             worker.setIdleCloser(() -> loop.executor().execute(() -> closeBlocking(endpoint)));
         }
         if (!pool.isEmpty()) {

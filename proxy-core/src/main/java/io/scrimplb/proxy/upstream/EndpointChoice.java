@@ -58,9 +58,9 @@ public final class EndpointChoice {
     }
 
     /**
-     * Returns whether the request should wait for a better endpoint than {@code found}. Waiting is considered only if
-     * {@code found} has a known problem. The better endpoint must be expected back soon: it may be full, paused, asleep
-     * or awaiting a health check.
+     * Returns whether the request should wait instead of being sent to {@code found} now. It should wait only if {@code
+     * found} has a known problem and a usable endpoint is expected soon. For example, an endpoint may just be
+     * temporarily full, paused, asleep or awaiting a health check.
      */
     static boolean isWorthWaiting(Upstream among, Pick pick, Endpoint found) {
         if (found.fit()) {
@@ -97,8 +97,9 @@ public final class EndpointChoice {
     }
 
     /**
-     * Returns whether the request can wait for the endpoint's first health check. The check must be pending, but not
-     * overdue. The request queue must also have room and a long enough timeout.
+     * Returns whether the request can be queued until the endpoint has had its first health check. This requires room
+     * in the queue, and a queue timeout that spans several of the loop's periodic timeout checks. If the health check
+     * has already been pending for half the queue timeout, it is not worth waiting for.
      */
     private static boolean isBeingChecked(Upstream among, Pick pick, Endpoint endpoint) {
         long patienceNanos = among.limits().maxWait().toNanos() / 2;
@@ -135,8 +136,8 @@ public final class EndpointChoice {
                 return true;
             }
         }
-        // Waiting helps in two cases. The active versions may have no endpoints yet, or an endpoint that we have not
-        // tried may become usable.
+        // Wait if the versions that may serve this request have no endpoints yet, since one may soon be announced. Also
+        // wait if an endpoint that we have not tried may become usable.
         return among.endpoints().size() == otherVersions
                 || pick.tried() + unusable < among.endpoints().size();
     }

@@ -15,8 +15,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records the outcomes of attempts, and collects the endpoints that need to be probed or evaluated in the background.
- * All event loops add entries, and one event loop consumes them. Thread-safe.
+ * Records whether requests to endpoints succeed, and queues the endpoints that appear to be failing. Any event loop can
+ * add to the queue. A single event loop examines the queued endpoints in the background. Thread-safe.
  */
 public final class EndpointTrials {
 
@@ -30,8 +30,9 @@ public final class EndpointTrials {
     private volatile Consumer<Endpoint> sleeperWanted = endpoint -> {};
 
     /**
-     * An endpoint that may be failing. If it is {@linkplain EjectionReason#SILENT unresponsive}, it will be probed.
-     * Otherwise, its errors will be compared with the errors of the other endpoints.
+     * An endpoint that is suspected of failing and has yet to be examined. If the suspicion is that it {@linkplain
+     * EjectionReason#SILENT does not respond}, it will be probed. If the suspicion is that it returns too many errors,
+     * it will be compared with the other endpoints.
      *
      * @param suspicion the suspected fault
      */
@@ -162,8 +163,8 @@ public final class EndpointTrials {
             }
             ejected.remove(state);
             if (!state.retired() && state.health().ejection().isEjected()) {
-                // An event loop has ejected the endpoint again in the meantime. Keep tracking it, because it cannot
-                // recover without probes.
+                // Another thread ejected the endpoint again between the first check and the removal. Put it back,
+                // because an ejected endpoint that is missing from this map would never be probed for recovery.
                 ejected.put(state, one);
             }
         });

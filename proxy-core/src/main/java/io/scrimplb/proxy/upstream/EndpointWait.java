@@ -27,8 +27,9 @@ final class EndpointWait {
     private boolean hadTurn;
 
     /**
-     * Whether the request has waited for a paused or sleeping endpoint. Such a request gets a longer timeout and may
-     * join a longer queue. The flag stays set after the endpoint resumes, because the backlog takes time to clear.
+     * Whether the request has waited for a paused or sleeping endpoint. If so, a longer timeout and a higher limit on
+     * the queue length apply to it. The flag stays set after the endpoint resumes, so that the request does not time
+     * out while those ahead of it are being served.
      */
     private boolean held;
 
@@ -60,8 +61,8 @@ final class EndpointWait {
             sinceNanos = loop.now();
         }
         long sender = client == null ? 0 : ClientAddresses.network(client);
-        // Allow a longer queue during an interruption that should end soon, so that no requests are dropped. This
-        // covers a paused or sleeping endpoint, and a pending failover to another version.
+        // Allow a longer queue if the wait should end soon, so that no requests are dropped. That is the case if an
+        // endpoint is only paused or asleep, or if a failover to another version is about to be confirmed.
         boolean soon = held || among.balancer().awaitsConfirmation(loop.now());
         int places = Math.max(among.limits().maxWaiting(), soon ? QueueSpec.MAX_HELD : 0);
         RequestQueue.Waiter taken = among.queue().enter(loop, wakeUp, sender, place, places);
@@ -74,15 +75,16 @@ final class EndpointWait {
     }
 
     /**
-     * Returns whether the request has already waited its turn in the queue. If so, it may go ahead of queued requests.
+     * Returns whether the request has already waited in the queue and been released from it. If it needs an endpoint
+     * again, it may go ahead of the requests that are still queued.
      */
     boolean hadTurn() {
         return hadTurn;
     }
 
     /**
-     * Returns whether the request must give up waiting, because it has timed out or was pushed out of a full queue by
-     * another client's request.
+     * Returns whether the request must give up waiting. That happens when it times out, or when the queue is full and
+     * has given its place to another client's request.
      */
     boolean isOver(Upstream among) {
         long limitNanos = Math.max(among.limits().maxWait().toNanos(), held ? QueueSpec.MAX_HOLD.toNanos() : 0);

@@ -6,8 +6,8 @@ public interface PendingConnection {
     void abandon();
 
     /**
-     * Signals that another endpoint connected first. The attempt may continue in order to find out whether this
-     * endpoint is reachable.
+     * Signals that this attempt has lost the race against a parallel attempt to another endpoint. By default it is
+     * abandoned, but an implementation may let it finish to learn whether its endpoint is reachable.
      */
     default void leave() {
         abandon();

@@ -30,8 +30,8 @@ public final class RequestQueue {
     private final AtomicLong arrivals = new AtomicLong();
 
     /**
-     * The number of the current round. For fairness, the queue is served in rounds, with one request per client in each
-     * round. A newly arriving client joins the next round.
+     * The number of the round now being served. So that a busy client cannot starve the others, each queued request is
+     * assigned to a round, and a client gets one request per round. A client's first request goes into the next round.
      */
     private final AtomicLong served = new AtomicLong();
 
@@ -204,7 +204,7 @@ public final class RequestQueue {
         if (place.waiting) {
             place.wakeUp.run();
         } else {
-            // The request has already left the queue, so pass the wake-up on to the next request.
+            // This request left the queue after its wake-up was scheduled. Wake another request in its place.
             wake(1);
         }
     }

@@ -26,14 +26,18 @@ final class RetryState {
         return unanswered >= MAX_SENT;
     }
 
-    /** Returns whether the request may be sent to another endpoint, charging the retry budget if necessary. */
+    /**
+     * Returns whether the request may be sent to another endpoint. Each time an endpoint has received the request
+     * without responding, continuing costs one retry from the upstream's budget. This method takes that retry unless it
+     * is already reserved.
+     */
     boolean mayGoOn(Upstream among, long nowNanos) {
         return unanswered == paid || pay(among, unanswered, nowNanos);
     }
 
     /**
-     * Tries to reserve a retry for a request whose endpoint is slow to respond. Returns true on success. The caller
-     * must call {@link #failed} when it then abandons the endpoint.
+     * Returns whether the request may abandon a slow endpoint and be sent again. If so, the retry is charged to the
+     * budget right away. Call {@link #failed} when the endpoint is actually abandoned.
      */
     boolean mayGiveUp(Upstream among, long nowNanos) {
         return pay(among, unanswered + 1, nowNanos);

@@ -189,10 +189,9 @@ public record Upstream(
     }
 
     /**
-     * Returns whether an endpoint might rewrite paths in ways that the proxy does not know. True if there are no
-     * endpoints yet, or if an endpoint is a child load balancer.
-     *
-     * <p>In these cases, the proxy adds a request header that restricts which paths may be served.
+     * Returns whether the proxy cannot predict which path an endpoint will really serve for a request. An endpoint may
+     * substitute another path, such as an index file, to which stricter access rules apply. The possible substitutes
+     * are unknown if there are no endpoints yet, or if an endpoint is a child load balancer.
      */
     public boolean hasUnknownSubstitutes() {
         return levelsBelow > 0 || endpoints.isEmpty();
@@ -250,8 +249,9 @@ public record Upstream(
     }
 
     /**
-     * Returns the reasons why {@code endpoint} is being avoided, each with its start time. A standby endpoint has the
-     * reason {@code WAITING}, unless traffic has failed over to it.
+     * Returns the reasons for not sending requests to {@code endpoint}, each with the time at which it arose. One
+     * possible reason is {@code WAITING}, meaning that the endpoint is on standby. It is omitted if requests have
+     * already failed over to the endpoint.
      */
     public Map<EndpointFact, Instant> facts(Endpoint endpoint) {
         Map<EndpointFact, Instant> facts = endpoint.state().health().facts();

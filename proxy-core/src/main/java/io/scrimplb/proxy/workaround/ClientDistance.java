@@ -43,13 +43,14 @@ public final class ClientDistance {
     private boolean far;
 
     /**
-     * Records received data, in order to measure the client's round-trip time.
+     * Records received data and updates the estimate of the client's latency.
      *
-     * <p>We time how long the client takes to send more than its current flow-control window. To do so, the client
-     * needs a WINDOW_UPDATE from us, which takes at least one round trip.
+     * <p>A client cannot send more than its flow-control window until it gets a WINDOW_UPDATE from us. The time that it
+     * takes to do so is thus a measure of the round-trip time. The estimate is the shortest such time or {@code
+     * roundTripNanos}, whichever is smaller.
      *
      * @param windowBytes the client's remaining window after this data
-     * @param roundTripNanos the connection's round-trip time, or 0 if unknown
+     * @param roundTripNanos a separate measurement of the connection's round-trip time, or 0 if unknown
      */
     public void received(int bytes, int windowBytes, long roundTripNanos, long nowNanos) {
         roundBytes += bytes;

@@ -15,9 +15,9 @@ import java.util.stream.Stream;
  */
 public final class GitPushDetector {
     /**
-     * The user agent of Debian 12's Git, which uses a libcurl with HTTP/2 bugs. We match the Git version because Git
-     * does not send the libcurl version. The match must be exact: other Git versions might fail when told to retry over
-     * HTTP/1.1.
+     * The user agent of Debian 12's Git. The HTTP/2 bugs are in its libcurl, but Git does not report the libcurl
+     * version, so the Git version has to identify it. Only this exact version is asked to retry over HTTP/1.1, because
+     * other versions might fail instead of retrying.
      */
     private static final String AGENT = "git/2.39.5";
 
@@ -26,11 +26,11 @@ public final class GitPushDetector {
     private GitPushDetector() {}
 
     /**
-     * Returns whether a request starts a {@code git push} from Debian 12. Such a client must retry over HTTP/1.1,
-     * because its libcurl has HTTP/2 bugs.
+     * Returns whether a request starts a {@code git push} from Debian 12, whose libcurl has HTTP/2 bugs. The caller
+     * should reject such a request with the error HTTP_1_1_REQUIRED, which makes Git retry over HTTP/1.1. Thread-safe.
      *
-     * <p>Always returns false if the request came through another proxy. That proxy does not have the bugs, and may not
-     * understand HTTP_1_1_REQUIRED. Thread-safe.
+     * <p>Returns false if the request came through another proxy. Our HTTP/2 peer is then that proxy rather than
+     * libcurl, and it may not understand the error.
      *
      * @param fields looks up a request header by its lower-case name, and returns an empty string if it is absent
      */

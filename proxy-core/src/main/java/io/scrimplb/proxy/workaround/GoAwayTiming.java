@@ -33,8 +33,9 @@ public final class GoAwayTiming {
     }
 
     /**
-     * Returns whether to send GOAWAY just before the next response. True if the client is a browser that is waiting for
-     * exactly one response. Such a browser is unlikely to be starting a new request.
+     * Returns whether to send GOAWAY just before the next response. Chromium fails a request that starts just as a
+     * GOAWAY arrives. That is unlikely while a browser is waiting for exactly one response, so this method returns true
+     * in that case.
      *
      * @param streams the number of open streams on the connection
      */
@@ -43,13 +44,13 @@ public final class GoAwayTiming {
     }
 
     /**
-     * Returns whether the GOAWAY cannot be delayed any longer.
+     * Returns whether a closing connection must send its GOAWAY now. Some clients fail a request that starts just as a
+     * GOAWAY arrives, so the GOAWAY is delayed in two cases, each with a timeout.
      *
-     * <p>For a browser, the GOAWAY is best sent just before a response. The first call starts a timeout for such a
-     * response.
+     * <p>On a connection that has not been used yet, it is delayed until the first request arrives.
      *
-     * <p>An unused connection is given time for its first request, because some clients would abandon the request after
-     * a GOAWAY.
+     * <p>For a browser, it is delayed so that it can be sent just before a response. This timeout runs from the first
+     * call with {@code used} set, or from when the connection became idle if that is earlier.
      *
      * @param used whether the connection has carried a request
      * @param idleNanos how long the connection has been idle, or 0 if a stream is open

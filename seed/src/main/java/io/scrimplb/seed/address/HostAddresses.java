@@ -211,10 +211,10 @@ public final class HostAddresses {
     }
 
     /**
-     * Sorts an interface's addresses so that virtual IPs come after the permanent address.
+     * Sorts an interface's addresses so that its permanent address comes before any virtual IPs.
      *
-     * <p>In IPv4, virtual IPs are the newest addresses, which Java lists first. In IPv6, virtual IPs are marked as
-     * deprecated.
+     * <p>Virtual IPs are added later than the permanent address. Java lists IPv4 addresses newest first, so their order
+     * is reversed. Virtual IPv6 addresses carry the kernel's "deprecated" flag, so addresses with that flag go last.
      *
      * @param deprecated the deprecated IPv6 addresses, as 32 hex digits each
      */
@@ -242,7 +242,8 @@ public final class HostAddresses {
                 }
             }
         } catch (IOException | NumberFormatException e) {
-            // Ignore the error. The list of deprecated addresses is used only for sorting.
+            // The file exists only on Linux. Doing without it is harmless, because it affects only the order in which
+            // addresses are listed.
         }
         return deprecated;
     }

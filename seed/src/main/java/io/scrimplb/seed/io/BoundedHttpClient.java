@@ -148,7 +148,8 @@ public final class BoundedHttpClient {
         /**
          * Creates a subscriber.
          *
-         * @param errorResponse whether the response has an error status, in which case an incomplete body is accepted
+         * @param errorResponse whether the response has an error status. If so, a failure while reading the body is
+         *     ignored, so that the caller still gets the status and whatever part of the body arrived
          */
         LimitedBody(int limitBytes, boolean errorResponse) {
             this.errorResponse = errorResponse;

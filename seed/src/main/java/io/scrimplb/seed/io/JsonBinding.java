@@ -302,7 +302,7 @@ public final class JsonBinding {
                         read(NODES.textNode(field.getKey()), argument(type, 0)),
                         read(field.getValue(), argument(type, 1)));
             } catch (JsonBindingException e) {
-                // Map keys are untrusted text, so the error message gives the entry's index instead.
+                // In the error message, identify the invalid entry by its position, because its key is untrusted text.
                 if (!skipInvalid) {
                     throw e.withParent("[" + map.size() + "]");
                 }

@@ -4,8 +4,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Thrown when {@link JsonBinding} cannot convert a JSON value to the requested type. A typical message is {@code
- * entries[2].name: must be a string}. The binder never quotes the value, but an error from a record's constructor
- * might.
+ * entries[2].name: must be a string}.
+ *
+ * <p>The message normally omits the offending value. However, if a record's constructor rejected the value, the
+ * constructor's own message is included and may reveal it.
  */
 public final class JsonBindingException extends IllegalArgumentException {
     private static final long serialVersionUID = 1;
@@ -82,7 +84,10 @@ public final class JsonBindingException extends IllegalArgumentException {
         return new JsonBindingException(parent + separator + field, kind, detail, getCause());
     }
 
-    /** Omits the stack trace, which is expensive to record, because untrusted input can cause this exception. */
+    /**
+     * Does not record a stack trace. Recording one is expensive, and an attacker could trigger this exception
+     * repeatedly by sending invalid JSON.
+     */
     @Override
     public synchronized Throwable fillInStackTrace() {
         return this;

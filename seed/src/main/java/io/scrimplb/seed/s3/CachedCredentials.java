@@ -7,8 +7,9 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * Caches temporary credentials and renews them shortly before they expire. If renewal fails, the cached credentials are
- * used until they expire. Permanent credentials are reread on every call, so that edits to a file take effect.
+ * Caches AWS credentials that have an expiry time, and renews them shortly before that time. If renewal fails, they are
+ * used until they expire. Credentials without an expiry time are not cached, so that an edit to the credentials file
+ * takes effect at once.
  */
 final class CachedCredentials implements CredentialsChain.Source {
     /** Amazon provides new credentials at least five minutes before the old ones expire. */

@@ -59,8 +59,8 @@ public final class AuthFeature implements Feature {
     }
 
     /**
-     * Does nothing. When a new process takes over the ports, this process still serves its open connections and must
-     * keep authenticating their requests.
+     * Called when a new process takes over the ports. This feature releases nothing at that point, because the old
+     * process still has to authenticate requests on its open connections.
      */
     @Override
     public void release() {}

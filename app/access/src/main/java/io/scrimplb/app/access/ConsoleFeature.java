@@ -77,7 +77,10 @@ public final class ConsoleFeature implements Feature {
         return admin.address().map(sessions::operatorLink);
     }
 
-    /** Attaches the console's filters to its route, if the spec contains that route. */
+    /**
+     * Returns the proxy configuration with the web console's request filters added. Returns it unchanged if it has no
+     * route to the console.
+     */
     synchronized ProxySpec bind(ProxySpec spec) {
         Optional<ConsoleConfig> console = config.get();
         url = console.flatMap(any -> spec.routes().stream()

@@ -25,8 +25,8 @@ public final class AcmeModule implements FeatureModule {
 
     @Override
     public void addTo(BalancerCore balancer) {
-        // Capture the settings now. The ACME service may be created after a reload, but changes to the acme section
-        // must wait for a restart.
+        // Changes to the acme section must take effect only after a restart. The ACME service is created lazily,
+        // possibly after a reload, so capture the startup settings for it now.
         LoadBalancerConfig started = balancer.settings();
         var acme = new AutomaticCertificates(
                 balancer.config()::tls,
@@ -41,8 +41,8 @@ public final class AcmeModule implements FeatureModule {
         balancer.extend(acme);
         balancer.opening().after(balancer.routing(), acme);
         balancer.add(Feature.onOpen(to -> to.addResources(List.of(CertificateResources.of(acme::service)))));
-        // Stop the ACME service early during shutdown. Another load balancer then takes over the certificate orders
-        // while this one still answers the CA's validation requests.
+        // Hand our certificate orders over to another load balancer at the very start of shutdown. The CA's validation
+        // requests may still be sent to us, and at that stage we can still answer them.
         balancer.leaving().before(Features.OTHERS, acme);
     }
 

@@ -71,8 +71,8 @@ public final class AgentModule implements FeatureModule {
         var own = new OwnApplications(balancer);
         HostedApplications hosted = own.hosted();
         balancer.extend(own);
-        // These features must see each cluster event before the placements feature does. A feature that is opened
-        // earlier receives events earlier.
+        // Features receive cluster events in the order in which they were opened. Open these before
+        // balancer.placements(), because they must see each event before it does.
         for (Feature feature : hosted.features()) {
             balancer.opening().before(balancer.placements(), feature);
         }

@@ -55,8 +55,8 @@ final class BackendApplications implements BackendCore.Applications, Announcer.A
         }
         backend.add(applications);
         backend.starting().before(Features.OTHERS, applications.hosted.tunnels());
-        // Open the tunnels last. They must block access to the admin server, and its address is known only after the
-        // server has started.
+        // Start this feature last, because it connects the tunnels. They must refuse to forward to the admin server,
+        // whose address is known only after that server has started.
         backend.starting().last(applications);
         backend.leaving().before(backend.cluster(), applications);
     }

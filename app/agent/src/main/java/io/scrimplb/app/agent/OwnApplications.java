@@ -38,10 +38,7 @@ final class OwnApplications implements Announcer.Audience, MembershipEvents, Fea
 
     private final HostedApplications hosted;
 
-    /**
-     * Logs the reason when a load balancer rejects one of this machine's applications. Only the rejecting load balancer
-     * lists it as a problem.
-     */
+    /** Logs the reason when a load balancer rejects one of this machine's applications. */
     private final RefusalReports refusals = new RefusalReports();
 
     private volatile boolean hadAny;
@@ -123,15 +120,15 @@ final class OwnApplications implements Announcer.Audience, MembershipEvents, Fea
     public void announce(Announcement announcement, Announcement located) {
         Membership joined = cluster.joined();
         boolean none = announcement.applications().stream().allMatch(Application::isClosed);
-        // If there is nothing to serve, announce that tunnels are off. Otherwise the other load balancers would wait
-        // for a tunnel that this machine never opens.
+        // This machine opens no tunnels while it has no applications to serve. Announce TunnelMode.OFF in that case, so
+        // that the other load balancers do not wait for one.
         joined.announce(none ? announcement.via(null, announcement.applications(), TunnelMode.OFF) : announcement);
         hadAny = hadAny || !announcement.applications().isEmpty();
-        // Also pass the announcement to the local registry, except during shutdown. This load balancer must keep its
-        // routes until its last clients have been served.
+        // Also pass the announcement to the local registry, unless it says that this machine is leaving. That would
+        // withdraw routes which this load balancer needs until its last clients have been served.
         if (hadAny && !announcement.leaving()) {
-            // The local registry gets the applications' loopback addresses. TunnelMode.AUTO tells the registry that the
-            // addresses are valid only on this machine.
+            // This load balancer reaches its own applications over loopback, so announce that address to its registry.
+            // Passing TunnelMode.AUTO marks the address as valid only on this machine.
             control.announcedOwn(
                     joined.view().self(),
                     located.via(LOOPBACK, located.applications(), TunnelMode.AUTO),

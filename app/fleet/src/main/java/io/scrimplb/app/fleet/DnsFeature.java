@@ -116,8 +116,8 @@ public final class DnsFeature implements Feature, OwnNameServers {
     }
 
     /**
-     * Returns whether this load balancer is ready for traffic on the virtual IP. Checks the proxy and the name server,
-     * as far as they are in use.
+     * Returns whether this load balancer is ready for traffic on the virtual IP. If it runs a name server, the name
+     * server must be able to answer. The proxy must be ready too, unless this load balancer acts only as a name server.
      */
     public boolean canServe() {
         boolean onlyDns = dns.server().isPresent() && !dns.handOut();
@@ -140,10 +140,11 @@ public final class DnsFeature implements Feature, OwnNameServers {
     }
 
     /**
-     * Removes this load balancer from DNS, and records when the cached answers will expire.
+     * Removes this load balancer from DNS, and records when the resolvers' cached answers will expire so that shutdown
+     * can wait until then.
      *
-     * <p>Call this before reporting "not ready". Otherwise the load balancer is assumed to be out of DNS already, and
-     * shutdown does not wait for the caches.
+     * <p>Call this while the load balancer still reports that it is ready. This method assumes that an unready load
+     * balancer is already out of DNS, and would record that no wait is needed.
      */
     @Override
     public void leave() {
@@ -164,8 +165,8 @@ public final class DnsFeature implements Feature, OwnNameServers {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
-        // Stop updating the DNS answers before this process leaves the cluster. After leaving, it receives no
-        // heartbeats and would consider all other load balancers dead.
+        // The DNS answers list the load balancers whose heartbeats we receive. The heartbeats stop when this process
+        // leaves the cluster, so freeze the answers first, or healthy load balancers would be dropped from them.
         detach(false);
     }
 

@@ -73,8 +73,9 @@ public final class FleetModule implements FeatureModule {
 
         balancer.starting().before(balancer.readiness(), orchestrator);
         balancer.leaving().first(orchestrator);
-        // On shutdown, leave DNS before reporting "not ready". In the opposite order, the DNS feature would think that
-        // our address was already gone, and would not wait for DNS caches to expire.
+        // On shutdown, withdraw our address from DNS before reporting "not ready". The DNS feature waits for resolvers'
+        // caches to expire only if the address is still published when it is withdrawn, and it publishes only the
+        // addresses of ready load balancers.
         balancer.leaving().before(balancer.readiness(), dns);
         balancer.leaving().after(balancer.readiness(), virtualIp, Feature.onLeave(dns::awaitResolvers), tree);
         // Stop these features first. They hand the DNS entry and virtual IP to a replacement process, and that must
@@ -118,8 +119,8 @@ public final class FleetModule implements FeatureModule {
             }
 
             /**
-             * Stops answering DNS queries. The new process answers them now, and the data of this process is going
-             * stale.
+             * Stops answering DNS queries once a new process has replaced this one. This process no longer receives
+             * updates, so its answers would become stale.
              */
             @Override
             public void replaced() {

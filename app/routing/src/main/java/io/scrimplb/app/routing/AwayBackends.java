@@ -18,16 +18,16 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Replicates the list of absent backends. An absent backend has left the cluster, but its applications are still
- * running. Thread-safe.
+ * Shares the list of absent backends among the load balancers. A backend is absent if it has left the cluster while its
+ * applications keep running and receiving requests. Thread-safe.
  *
- * <p>A new load balancer can learn about absent backends only from this list. Without it, requests for their
- * applications would get a 404 or go to the wrong version.
+ * <p>An absent backend cannot announce its applications to a load balancer that joins later. Without this list, that
+ * load balancer would answer requests for those applications with 404, or send them to the wrong version.
  */
 public final class AwayBackends implements Feature, TableStorage<SavedBackend> {
     /**
-     * How often to replicate the list of absent backends. Repetition makes up for lost messages. It also covers a
-     * backend that dies just as a new load balancer is joining.
+     * How often to replicate the list of absent backends. Sending it just once to a new load balancer would not be
+     * enough: the message could be lost, or a backend that has just died might not be on the list yet.
      */
     private static final Duration REPEAT = Duration.ofSeconds(5);
 
@@ -40,8 +40,9 @@ public final class AwayBackends implements Feature, TableStorage<SavedBackend> {
     public AwayBackends(
             RegistryAccess control, Peers peers, Roster roster, Codec<List<SavedBackend>> codec, Worker worker) {
         this.control = control;
-        // Use the hash of the backend's address as the entry's version. Only the address can change after a backend has
-        // left, which happens when another load balancer supplies a verified address.
+        // The replicated table needs a version number that changes whenever an entry does. The hash of the backend's
+        // address is enough, because nothing else can change once a backend has left. (The address changes when another
+        // load balancer supplies a verified one.)
         this.definition = TableDefinition.of(
                         "away-backends",
                         codec,

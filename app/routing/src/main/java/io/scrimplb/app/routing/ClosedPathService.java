@@ -35,15 +35,16 @@ import java.util.concurrent.CompletableFuture;
 /**
  * Saves the {@linkplain ClosedPath closed paths} to disk and replicates them between load balancers. Thread-safe.
  *
- * <p>A closed path is a route protected by access filters, such as a password. If the route's application goes missing,
- * requests get a 503 instead of falling through to an unprotected application.
+ * <p>A closed path is a route with access filters, such as a password. It works normally while its application is
+ * present. It is remembered so that, if the application goes missing, requests get a 503 instead of reaching an
+ * unprotected application with a broader route.
  */
 public final class ClosedPathService implements Feature, TableStorage<ClosedPath> {
     /**
      * Defines how closed paths are replicated between load balancers.
      *
-     * <p>A peer's table is fetched only when it has changed. Otherwise, entries that lost a conflict here would be
-     * fetched over and over.
+     * <p>This load balancer may reject some of a peer's entries because of conflicts, so the two tables can differ
+     * permanently. To avoid fetching those entries over and over, a peer's table is fetched only when it has changed.
      *
      * <p>The codec uses lambdas so that the JSON binding is loaded lazily.
      */
@@ -142,8 +143,8 @@ public final class ClosedPathService implements Feature, TableStorage<ClosedPath
     }
 
     /**
-     * Rebuilds the closed paths from saved backend announcements, unless some closed paths are already known. This
-     * supports upgrades from versions that did not save them.
+     * Migrates state from older Scrimp versions, which did not save closed paths (routes to block while their protected
+     * application is missing). If none were loaded, derives them from the saved backend announcements.
      *
      * <p>Call this after {@link #open} and before the control loop starts.
      */

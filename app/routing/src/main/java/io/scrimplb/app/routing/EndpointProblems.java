@@ -57,8 +57,8 @@ public final class EndpointProblems {
     }
 
     /**
-     * Returns one problem per failing endpoint. An endpoint may be listed more than once. The order of precedence is
-     * then {@code refused}, {@code unhealthy}, {@code failing}.
+     * Returns one problem for each endpoint in the arguments, keyed by application and address. If an endpoint appears
+     * in several arguments, {@code refused} takes precedence, followed by {@code unhealthy}.
      */
     static Map<String, Problem> causes(
             Map<String, Set<String>> refused, List<FailingEndpoint> failing, List<UnhealthyEndpoint> unhealthy) {
@@ -96,13 +96,15 @@ public final class EndpointProblems {
     /**
      * Returns the problem to report for an unreachable endpoint.
      *
-     * @param here true if the application is known to run on this machine
+     * @param here true if the caller knows that the application runs on this machine; if false, this is inferred from
+     *     the address
      * @param refused true if the connection was actively refused, rather than dropped by a packet filter
      */
     public static Problem unreachable(
             String application, String label, InetSocketAddress address, boolean here, boolean refused) {
         InetAddress host = address.getAddress();
-        // Local and tunneled applications may listen on loopback, so do not advise changing the listen address.
+        // For a remote application, we advise checking its listen address. Omit that advice if the application is on
+        // this machine or behind a tunnel, since it is then reachable even if it listens only on loopback.
         if (here || TunnelAddress.is(host) || PortWatch.isLocal(host)) {
             return RoutingProblem.PORT_CLOSED.about(application, label);
         }
@@ -128,7 +130,10 @@ public final class EndpointProblems {
      * @param unreachable whether the endpoint was ejected because it cannot be reached
      */
     public record Reason(String text, boolean unreachable) {
-        /** Returns the text, adapted if necessary to UDP, which has no connections. */
+        /**
+         * Returns the reason as text. An unreachable UDP endpoint gets its own wording, because the usual text speaks
+         * of connections.
+         */
         public String describe(boolean udp) {
             return udp && unreachable ? "takes no datagrams" : text;
         }

@@ -43,8 +43,8 @@ public final class PlacementAnswers implements MembershipEvents {
     }
 
     /**
-     * Answers an inquiry. No answer is sent if the queue is full, or if the proxy is not yet using the latest routes.
-     * The member then asks again.
+     * Answers a cluster member's question about how its application is routed. The question is dropped if too many are
+     * waiting, or if the proxy has not yet applied the latest routes. A member that gets no answer asks again.
      */
     @Override
     public void inquired(Member member, Inquiry inquiry) {
@@ -66,10 +66,10 @@ public final class PlacementAnswers implements MembershipEvents {
     }
 
     /**
-     * Unblocks an application's paths on behalf of {@code scrimp remove}.
+     * Unblocks an application's paths at the request of a member on which {@code scrimp remove} was run.
      *
-     * <p>Success must not be reported until the change is on disk. In the meantime, the member stays in the {@code
-     * waiting} collection, so its retries get no answer.
+     * <p>The answer is sent only after the change has been saved to disk. Until then the member stays in {@code
+     * waiting}, so that a repeated request is ignored and cannot report success too early.
      */
     private void reopen(Registry registry, Member member, Inquiry inquiry) {
         Optional<List<ClosedPath>> removals = registry.removals(member, inquiry.application());

@@ -61,9 +61,10 @@ public final class SavedBackends {
     /**
      * A saved backend.
      *
-     * @param lastSeen when the backend was last in the cluster; null if the backend had not left
-     * @param told the backend's announcement, in the format that load balancers use to relay announcements
-     * @param own true if this entry describes the load balancer's own applications. Only older files have such entries
+     * @param lastSeen when the backend was last in the cluster; null if it was still a member when the file was written
+     * @param told the backend's announcement of its applications, encoded as in messages between load balancers
+     * @param own false in newly written files. Older files also stored the load balancer's own applications, and marked
+     *     that entry with true
      */
     private record Entry(
             @Nullable Instant lastSeen,
@@ -101,8 +102,8 @@ public final class SavedBackends {
     }
 
     /**
-     * Returns all backends saved by a previous run, regardless of age. If an older version wrote the file, the result
-     * includes the load balancer itself.
+     * Returns all backends saved by a previous run, regardless of age. Older releases saved the load balancer's own
+     * applications as if they were another backend, so the result may include such an entry.
      */
     public List<SavedBackend> readAll() {
         return file.read(text -> {
@@ -128,7 +129,7 @@ public final class SavedBackends {
     }
 
     /**
-     * Returns whether the previous run saved an empty list of backends. An expired file counts too. Call {@link #read}
+     * Returns whether the previous run saved an empty list of backends, no matter how long ago. Call {@link #read}
      * first.
      */
     public boolean wereNone() {
@@ -187,7 +188,7 @@ public final class SavedBackends {
                 .toList();
     }
 
-    /** @param shift the offset to add to the timestamps in the document */
+    /** @param shift the offset that converts the document's timestamps from its writer's clock to ours */
     private List<SavedBackend> backends(Document document, Duration shift) {
         List<SavedBackend> known = new ArrayList<>();
         for (Entry entry : document.backends()) {

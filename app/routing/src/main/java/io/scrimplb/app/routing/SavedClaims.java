@@ -12,7 +12,10 @@ import java.time.Duration;
  * conflict. The file is written when the routes change, but not when only endpoints change.
  */
 public final class SavedClaims implements Feature {
-    /** How long changes are collected before a write. A replacement process takes longer than this to start. */
+    /**
+     * How long a write is delayed so that several changes can be saved together. The delay is shorter than a process's
+     * startup time, so a process that is started to replace this one finds the earlier changes in the file.
+     */
     private static final Duration PAUSE = Duration.ofMillis(250);
 
     private final Registry registry;

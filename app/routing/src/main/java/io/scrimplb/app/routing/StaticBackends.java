@@ -105,7 +105,10 @@ public final class StaticBackends implements AutoCloseable {
         worker.execute(this::passOn);
     }
 
-    /** Stores the latest definitions. The supplier is called under the lock so that concurrent changes are not lost. */
+    /**
+     * Fetches the latest definitions and stores them. Both steps happen under the lock, so that a slow caller cannot
+     * overwrite newer definitions with those that it fetched earlier.
+     */
     private synchronized void configure(Supplier<List<ApplicationDefinition>> latest) {
 
         List<ApplicationDefinition> next = List.copyOf(latest.get());
@@ -168,8 +171,9 @@ public final class StaticBackends implements AutoCloseable {
         try {
             InetAddress[] all = lookup.resolve(name);
             failing.remove(name);
-            // Keep only IPv4 or only IPv6 addresses, whichever come first. The other kind may not work on this host, or
-            // the application may not listen on it.
+            // If the name has both IPv4 and IPv6 addresses, use only the IP version that the resolver prefers, which is
+            // that of its first result. The other version may not work on this host, or the application may not listen
+            // on it.
             boolean version6 = all[0] instanceof Inet6Address;
             return Arrays.stream(all)
                     .filter(address -> address instanceof Inet6Address == version6)
@@ -229,8 +233,9 @@ public final class StaticBackends implements AutoCloseable {
     }
 
     /**
-     * Converts definitions to applications, reusing the existing object if a definition is unchanged. This is fast if
-     * the definitions are sorted by name.
+     * Converts definitions to applications, reusing the existing application object where a definition is unchanged.
+     * The old and new lists are compared in a single pass, so some chances for reuse may be missed unless both are
+     * sorted by name.
      */
     private List<StaticBackend> applications(
             List<ApplicationDefinition> backends, Function<ApplicationDefinition, StaticBackend> maker) {

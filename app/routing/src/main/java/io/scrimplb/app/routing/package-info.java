@@ -1,6 +1,7 @@
 /**
- * Decides where requests are routed. The registry, the control loop and their inputs are in subpackages. The classes in
- * this package deal with backends that are not currently announced by a cluster member.
+ * Decides where requests are routed. The registry, the control loop and most of their inputs are in subpackages. This
+ * package contains supporting services, such as those that manage static backends and preserve routing state across
+ * restarts.
  */
 @NullMarked
 package io.scrimplb.app.routing;

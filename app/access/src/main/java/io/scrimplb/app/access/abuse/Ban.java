@@ -13,12 +13,15 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Records whether a network is banned, and until when. If a network is banned several times, the ban that ends last
- * wins. An unban cancels all earlier bans, and is stored as a ban that has already expired. All times come from the
- * {@link io.scrimplb.app.core.peers.HybridClock}.
+ * wins. An unban cancels all bans issued before it. All times come from the {@link
+ * io.scrimplb.app.core.peers.HybridClock}.
+ *
+ * <p>Bans and unbans can arrive from other load balancers out of order. A short ban is therefore stored even if an
+ * older, longer ban covers it: an unban issued between the two may still arrive, and would leave only the short ban in
+ * force.
  *
  * @param automatic whether the ban was caused by failed logins. A network can have both an automatic and a manual ban
- * @param terms the bans issued since the latest unban, oldest first. Each ends earlier than its predecessor. A later, shorter ban is
- * kept because an unban that has not arrived yet may cancel only the older one
+ * @param terms the bans issued since the latest unban, oldest first. A ban is dropped if a newer one ends no earlier
  * @param keepSeconds when this record may be discarded. An unban is kept at least as long as the ban it cancelled, or
  *     an outdated load balancer could bring that ban back
  * @param liftedMillis the time of the latest unban; 0 if none is known
@@ -28,9 +31,9 @@ public record Ban(Network network, boolean automatic, List<Term> terms, long kee
     static final long FOR_EVER = 0xffff_ffffL;
 
     /**
-     * Number of array elements that one term takes when it is packed into a {@code long[]}. They hold, in order: the
-     * address (two elements); the timestamp, automatic flag and prefix length; {@code untilSeconds} and {@code
-     * keepSeconds}; and {@code liftedMillis}.
+     * Number of array elements per {@code Term} when a ban is packed into a {@code long[]}. Elements 0 and 1 hold the
+     * address. Element 2 holds the timestamp, the {@code automatic} flag and the prefix length. Element 3 holds {@code
+     * untilSeconds} and {@code keepSeconds}, and element 4 holds {@code liftedMillis}.
      */
     static final int WORDS = 5;
 
@@ -43,7 +46,10 @@ public record Ban(Network network, boolean automatic, List<Term> terms, long kee
     private static final int STAMP_SHIFT = 16;
     private static final long AUTOMATIC = 0x100;
 
-    /** Maximum number of terms per network. Beyond it, the two oldest terms are combined, which can prolong a ban but never shortens one. */
+    /**
+     * Maximum number of overlapping bans ("terms") stored for one network. If there are more, the two oldest are merged
+     * into one with the later expiry time.
+     */
     static final int MAX_TERMS = 4;
 
     /** A single ban: when it was issued, and when it expires. */
@@ -86,8 +92,9 @@ public record Ban(Network network, boolean automatic, List<Term> terms, long kee
     }
 
     /**
-     * Merges this record with another for the same network. The later expiry time wins, except that a ban issued before
-     * the latest unban is ignored. The operation is commutative and idempotent, and associative up to {@link #MAX_TERMS}.
+     * Merges this record with another for the same network. Bans issued before the latest unban are dropped, and among
+     * the rest the latest expiry time wins. The operation is commutative and idempotent. It is also associative as long
+     * as no result exceeds {@link #MAX_TERMS} terms.
      */
     Ban merge(Ban other) {
         long lifted = Math.max(liftedMillis, other.liftedMillis);
@@ -111,7 +118,10 @@ public record Ban(Network network, boolean automatic, List<Term> terms, long kee
         return new Ban(network, automatic, kept, Math.max(keepSeconds, other.keepSeconds), lifted);
     }
 
-    /** Packs this record into one entry per term, or into a single entry if it is an unban. */
+    /**
+     * Packs this record into entries of {@code WORDS} elements, one entry per term. An unban has no terms and takes one
+     * entry.
+     */
     long[] pack() {
         List<Term> entries = terms.isEmpty() ? List.of(new Term(liftedMillis, 0)) : terms;
         LongBuffer words = LongBuffer.allocate(entries.size() * WORDS);
@@ -120,13 +130,16 @@ public record Ban(Network network, boolean automatic, List<Term> terms, long kee
             words.put(network.low());
             words.put(term.stampMillis() << STAMP_SHIFT | (automatic ? AUTOMATIC : 0) | network.length());
             words.put(term.untilSeconds() << Integer.SIZE | keepSeconds);
-            // An unban (untilSeconds == 0) need not store liftedMillis, because unpack() uses stampMillis instead.
+            // For an unban, liftedMillis was already written above as the entry's timestamp, so do not repeat it.
             words.put(terms.isEmpty() ? 0 : liftedMillis);
         }
         return words.array();
     }
 
-    /** Unpacks entries, and merges consecutive entries that belong to the same record. */
+    /**
+     * Unpacks an array of bans. A ban with several terms is packed as consecutive entries, which this method joins into
+     * one {@code Ban} again.
+     */
     static List<Ban> unpack(long[] words) {
         List<Ban> bans = new ArrayList<>();
         Ban previous = null;

@@ -15,8 +15,9 @@ import java.util.stream.Stream;
 /** One partition of the ban table, sorted by network and packed into a single array. Immutable. */
 final class BanShard implements TableStorage.Shard<Ban> {
     /**
-     * Maximum number of entries in a shard, including bans that have ended. A full shard takes 320 kB of memory, or up
-     * to 440 kB after unbans, and 540 kB in a file. Each additional term of a ban adds 60 bytes.
+     * Maximum number of entries in a shard, including bans that have ended. A full shard takes 320 kB of memory and 540
+     * kB in a file. Recording unbans can raise the memory use to 440 kB. If a network has several overlapping bans,
+     * each extra ban adds 60 bytes.
      */
     static final int MAX_ENTRIES = 10_000;
 
@@ -26,7 +27,9 @@ final class BanShard implements TableStorage.Shard<Ban> {
     private final long[] words;
 
     /**
-     * The remaining words of the few bans that follow an unban or have several terms. For each word, the sorted array {@code extraOwners} holds the index of its ban.
+     * Overflow storage for the few entries that do not fit into their fixed slot in {@code words}, because they record
+     * an unban or several overlapping bans. {@code extraOwners[i]} is the index of the entry that {@code extraWords[i]}
+     * belongs to; that array is sorted.
      */
     private final long[] extraWords;
 
@@ -143,10 +146,11 @@ final class BanShard implements TableStorage.Shard<Ban> {
     }
 
     /**
-     * Returns a copy with the changes merged in, or this shard if nothing changes. If the shard overflows, the oldest
-     * expired bans are evicted first.
+     * Returns a copy with the changes merged in, or this shard if nothing changes. If there are too many entries,
+     * inactive bans are evicted before active ones, oldest first.
      *
-     * @param forgetSeconds the cutoff time for old bans. A ban is dropped if {@code keepSeconds <= forgetSeconds}
+     * @param forgetSeconds an entry is dropped if its retention deadline, {@code Ban.keepSeconds}, is at or before this
+     *     time
      */
     BanShard merge(List<Ban> changes, long nowSeconds, long forgetSeconds) {
         List<Ban> before = all();

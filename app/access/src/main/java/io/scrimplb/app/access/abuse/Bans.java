@@ -77,8 +77,9 @@ public final class Bans implements Feature {
     private final BanStore store;
 
     /**
-     * The load balancers' IP addresses, which are exempt from bans. Load balancers must be able to check each other's
-     * ports and certificates. Loopback addresses are omitted, because any local client could use them.
+     * The load balancers' IP addresses. They are exempt from bans, so that load balancers can always check each other's
+     * ports and certificates. The set never contains a loopback address, because that would exempt every client on this
+     * machine.
      */
     private volatile Set<InetAddress> loadBalancers = Set.of();
 
@@ -128,16 +129,17 @@ public final class Bans implements Feature {
     /**
      * Counts a failed login towards an automatic ban. Never blocks, and may be called from any thread.
      *
-     * <p>Do not call this for authentication configured by a tenant. Bans apply to all sites, so a tenant could get its
-     * visitors banned everywhere.
+     * <p>Call this only for authentication that the operator configured. A ban applies to all sites. If tenants' logins
+     * counted, a malicious tenant could make them fail on purpose, and so lock its visitors out of everyone else's
+     * sites.
      *
      * @param client the client address as seen by the request's filters
      */
     public void failedLogin(InetAddress client) {
         LoadBalancerConfig settings = config.get();
         AutoBanConfig rule = settings.section(AutoBanConfig.class).orElse(null);
-        // Ignore clients that must not be banned automatically. These include 0.0.0.0, which stands for every client
-        // whose proxy did not forward a valid address.
+        // Ignore clients that must not be banned automatically. One of them is 0.0.0.0, the placeholder used when a
+        // proxy in front of us reports no valid client address. Banning it would block all such clients at once.
         if (rule == null
                 || client.isAnyLocalAddress()
                 || loadBalancers.contains(client)
@@ -226,8 +228,8 @@ public final class Bans implements Feature {
     }
 
     /**
-     * Lifts manual bans. Each network must match a ban exactly. Unbanning a single address also lifts its automatic ban
-     * for failed logins. See {@link #ban} for the parameters and result.
+     * Lifts the bans on the given networks. A manual ban is lifted only if its network matches exactly. To lift an
+     * automatic ban for failed logins, pass the client's address. See {@link #ban} for the parameters and result.
      */
     public CompletableFuture<Changed> unban(List<Network> networks, String who) {
         return change(() -> {

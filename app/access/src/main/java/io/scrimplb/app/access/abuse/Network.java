@@ -71,8 +71,8 @@ public record Network(long high, long low, int length) implements Comparable<Net
                     QuotedText.quote(text) + " is not an IP address or network, such as 203.0.113.7 or 2001:db8::/48");
         }
         try {
-            // IPv4 addresses are stored as IPv6 addresses in ::ffff:0:0/96. Keep at least those 96 bits, or the result
-            // would no longer be an IPv4 network.
+            // Prefix lengths refer to the IPv6 form, in which an IPv4 address follows 96 fixed bits. Input such as
+            // ::ffff:1.2.3.4/64 would cut into those bits and yield an IPv6 network, so use a length of at least 96.
             return of(address.get(), address.get() instanceof Inet4Address ? Math.max(MAPPED_BITS, length) : length);
         } catch (IllegalArgumentException wide) {
             throw new IllegalArgumentException(text + " " + wide.getMessage(), wide);
@@ -88,8 +88,9 @@ public record Network(long high, long low, int length) implements Comparable<Net
     }
 
     /**
-     * Returns the lower 64 bits of the IPv4-mapped address {@code ::ffff:a.b.c.d}. An IPv4 address's hash code is its
-     * numeric value, so no byte array is needed.
+     * Returns the lower 64 bits of the IPv4-mapped address {@code ::ffff:a.b.c.d}. This uses {@code
+     * Inet4Address.hashCode()}, which returns the 32 address bits, because {@code getAddress()} would allocate an
+     * array.
      */
     static long low(Inet4Address address) {
         return MAPPED | Integer.toUnsignedLong(address.hashCode());

@@ -27,8 +27,8 @@ import java.util.concurrent.TimeoutException;
 /** Lists bans, and lets operators ban and unban. Thread-safe. */
 public final class BanResources {
     /**
-     * Maximum number of addresses per request. This keeps the body, including field names, below the parser's limit of
-     * 4,096 tokens.
+     * Maximum number of addresses per request. The JSON parser accepts at most 4,096 tokens, and each address is one
+     * token. The remainder is left for the other parts of the body.
      */
     public static final int MAX_ADDRESSES = 4_000;
 

@@ -40,11 +40,11 @@ public final class ConsoleDomain implements AutoCloseable {
             List.of(), List.of(), List.of(SessionResources.LOGIN), List.of(), List.of(), List.of(), Map.of());
 
     /**
-     * An internal request header that records which login configuration the request passed through.
+     * An internal request header that records which login configuration was in force when the request was filtered.
      *
-     * <p>The console trusts identity headers, such as {@code Remote-User}, only if the recorded configuration is still
-     * current. Just after a reload, a request may have passed the old filters. Those filters would not strip a forged
-     * copy of a newly configured identity header.
+     * <p>The console identifies users by headers such as {@code Remote-User}, and relies on the filters to strip forged
+     * copies. If a reload adds a new identity header, a request that passed the old filters could still carry a forged
+     * copy. The console therefore trusts these headers only if the recorded configuration is the current one.
      */
     private static final String GUARDED = "x-scrimp-login";
 

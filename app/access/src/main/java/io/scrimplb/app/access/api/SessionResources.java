@@ -58,7 +58,10 @@ public final class SessionResources {
      */
     static final int MAX_WAITING_OF_CLIENT = 8;
 
-    /** Response timeout, which is only reached while the load balancer is shutting down. */
+    /**
+     * How long a request may wait for its reply before it is answered with "busy". This is a safety net for replies
+     * that are never completed because the load balancer is shutting down.
+     */
     private static final long WAIT_SECONDS = 60;
 
     private static final Reply TOO_MANY =
@@ -198,7 +201,8 @@ public final class SessionResources {
         if (!body.has("user") || !body.has("password")) {
             return now(Reply.text(400, "the request must contain either 'ticket' or both 'user' and 'password'"));
         }
-        // Read the configuration once, so that the hash and the role stay consistent during a concurrent reload.
+        // Read the configuration only once. Otherwise a concurrent reload could make us check the password against one
+        // version and take the user's role from another.
         ConsoleConfig users =
                 config.get().filter(one -> !one.hashes().isEmpty()).orElse(null);
         if (users == null) {
@@ -275,8 +279,8 @@ public final class SessionResources {
     }
 
     /**
-     * Creates a console login link. Console users cannot call this and get 403. Otherwise they could stockpile links to
-     * use after their access is revoked.
+     * Creates a console login link. The caller needs the admin token or local administrator access. A console session
+     * is not enough (403), because its user could stockpile links and log in again after their access is revoked.
      */
     private CompletableFuture<Reply> link(
             AdminRequest request, Optional<String> published, Optional<InetSocketAddress> admin) throws IOException {

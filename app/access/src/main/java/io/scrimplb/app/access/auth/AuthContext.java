@@ -28,9 +28,10 @@ public record AuthContext(
         Runnable bindAgain) {
 
     /**
-     * Counts a failed login towards an automatic ban.
+     * Counts a failed login towards an automatic ban of the client, provided that the operator configured the login
+     * rule.
      *
-     * <p>Failures at a tenant's login are ignored. A ban applies to all sites, so a tenant could otherwise get its
+     * <p>Rules configured by tenants do not count, because a ban applies to all sites. A tenant could otherwise get its
      * visitors banned everywhere by rejecting their logins.
      */
     public void failed(AuthSpec rule, InetAddress client) {

@@ -16,9 +16,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Removes headers that an application must not see: forged identity headers, and session cookies and passwords meant
- * for other tenants or the operator. This filter runs first, but later filters still see the original headers.
+ * for other tenants or the operator. The removal affects only the forwarded request, so the filters that run after this
+ * one can still read these headers.
  *
- * <p>It also dispatches requests for login paths, such as an OIDC callback.
+ * <p>This filter also dispatches requests for login paths, such as an OIDC callback.
  *
  * @param forged edits that remove all spellings of the identity headers, and matching trailers
  * @param answering the login methods that serve paths of their own
@@ -147,8 +148,9 @@ record AuthGuard(AuthGuardSpec spec, List<HeaderEdit> forged, List<Answering> an
     }
 
     /**
-     * Returns false. A request rewritten by another application may already carry genuine identity headers, which this
-     * filter must not remove.
+     * Returns false. When another application rewrites a request to one of this application's paths, the other
+     * application's filters run first. They may have added genuine identity headers, which this filter would remove as
+     * forged.
      */
     @Override
     public boolean appliesToRewrittenRequests() {

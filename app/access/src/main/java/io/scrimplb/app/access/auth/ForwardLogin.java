@@ -52,7 +52,10 @@ final class ForwardLogin implements Login {
 
     private static final String SET_COOKIE = "Set-Cookie";
 
-    /** A header identifies a user if its name ends with one of these suffixes. Earlier suffixes are preferred. */
+    /**
+     * The user's name is taken from the auth service's response, from a header whose name ends with one of these
+     * suffixes, such as {@code Remote-User}. Earlier suffixes are preferred.
+     */
     private static final List<String> USER_SUFFIXES = List.of("user", "username", "login", "user-id", "uid", "email");
 
     /**
@@ -103,8 +106,9 @@ final class ForwardLogin implements Login {
             return DOT_SEGMENT;
         }
 
-        // Contact the auth service directly. An intermediate load balancer could overwrite X-Forwarded-Host or misroute
-        // the subrequest.
+        // Build the request that asks the auth service whether to admit the client. If the service is reached by
+        // address, forbid the request to pass through a load balancer, which could overwrite X-Forwarded-Host or
+        // misroute it.
         var question = new Subrequest(
                 upstream,
                 target,
@@ -142,8 +146,8 @@ final class ForwardLogin implements Login {
             passOn(cookies, request);
             return null;
         }
-        // Rebuild the ForwardRequest. Keeping it while waiting for the auth service would hold a copy of the headers
-        // outside the memory budget.
+        // The same ForwardRequest was built earlier to call the auth service. It was not kept during the wait, because
+        // it holds a copy of the headers that the memory budget does not count.
         ForwardRequest asked = ForwardRequest.of(ParsedRequest.of(request));
         if (answer.status() == 401 && service.signIn().isPresent() && asked.opensPage()) {
             String back = URLEncoder.encode(asked.url(), StandardCharsets.ISO_8859_1);
@@ -158,8 +162,8 @@ final class ForwardLogin implements Login {
     }
 
     /**
-     * Copies the identity headers from the service's response to the request. Each header is removed first, because an
-     * earlier filter may have set it.
+     * Copies the identity headers from the auth service's response to the request. Any values that the request already
+     * has for these headers, for example from an earlier filter, are discarded.
      */
     private void identify(List<HttpHeader> answered, FilteredRequest request) {
         for (String name : config.headers()) {
@@ -193,8 +197,9 @@ final class ForwardLogin implements Login {
         if (cookies.isEmpty()) {
             return;
         }
-        // Calling rewrite() registers the response stage that rewrites cookies. Do that first, so that the auth
-        // service's cookies are added afterwards and stay unchanged.
+        // Response stages run in the order in which they are added. rewrite() adds the stage that adjusts the
+        // application's cookies after a URL rewrite. Call it before adding our stage, so that the auth service's
+        // cookies are not adjusted too.
         var unused = ParsedRequest.of(request).rewrite();
         request.addStage(response -> {
             cookies.forEach(cookie -> response.edit(HeaderEdit.add(SET_COOKIE, cookie.value())));

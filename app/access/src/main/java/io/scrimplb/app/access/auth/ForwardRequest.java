@@ -12,14 +12,14 @@ import java.util.Locale;
 import java.util.regex.Pattern;
 
 /**
- * The information that a forward auth service receives about a client's request. It is taken from the original request,
- * so filters cannot alter it.
+ * Describes a client's request to the external service that decides whether to allow it (forward auth). The description
+ * is taken from the original request, so filters cannot alter it.
  *
- * <p>Headers such as {@code X-Original-URL} are dropped, even if they come from a trusted proxy. They could trick the
- * service into authorizing a different URL or method.
+ * <p>Incoming headers such as {@code X-Original-URL} are not passed on, even if they come from a trusted proxy. They
+ * could trick the service into authorizing a different URL or method.
  *
  * @param authority the lower-case host without a trailing dot, plus the port if the client specified it
- * @param target the undecoded path and query, as the application receives them
+ * @param target the path and query, without percent-decoding
  * @param passed the client headers that are forwarded to the service
  */
 record ForwardRequest(String method, String scheme, String authority, String target, List<HttpHeader> passed) {
@@ -46,8 +46,8 @@ record ForwardRequest(String method, String scheme, String authority, String tar
             "accept-encoding");
 
     /**
-     * Matches the User-Agent values of common health checkers. These values are not forwarded to the auth service,
-     * because oauth2-proxy may approve such requests without a login (CVE-2026-34457).
+     * Matches the User-Agent values of common health checkers. A matching header is withheld from the auth service. Any
+     * client can send such a value, and oauth2-proxy may then approve the request without a login (CVE-2026-34457).
      */
     private static final Pattern HEALTH_CHECKER =
             Pattern.compile("(?i)GoogleHC/|kube-probe/|ELB-HealthChecker/|scrimp-health-check");

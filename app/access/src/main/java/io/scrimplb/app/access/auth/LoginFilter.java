@@ -12,8 +12,9 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Authenticates requests with the "forward auth" or OpenID Connect method. Responds with 503 if {@code
- * config.domains()} does not cover the requested host.
+ * Authenticates requests through an external service ("forward auth") or with OpenID Connect. A login configuration may
+ * be used only for the domains in {@code config.domains()}. A request for any other host cannot be authenticated, and
+ * gets a 503 response.
  */
 record LoginFilter(AuthSpec rule, LoginConfig config, Login login) implements RequestFilter {
 
@@ -44,7 +45,10 @@ record LoginFilter(AuthSpec rule, LoginConfig config, Login login) implements Re
         return config.covers(head.text(head.hostStart, head.hostEnd).toLowerCase(Locale.ROOT));
     }
 
-    /** Returns true if an external service authorizes each request, because its decision may depend on the path. */
+    /**
+     * Returns whether this filter's decision may depend on the request path. That is so only with forward
+     * authentication, where an external service examines each request.
+     */
     @Override
     public boolean readsPath() {
         return config.kind() instanceof LoginConfig.Forward;

@@ -8,11 +8,11 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Adds routes for login URLs, such as an OIDC callback; see {@link Login#ownPaths}. The routes lead to the protected
- * application, where its {@link AuthGuard} answers the request.
+ * Adds routes for the URLs that a login needs, such as an OIDC callback; see {@link Login#ownPaths}.
  *
- * <p>The application's own routes may not cover these URLs, for example if it serves only {@code /shop}. The callback
- * could then be lost or go to another application.
+ * <p>These URLs are answered by the protected application's {@link AuthGuard} filter, so they must be routed to that
+ * application. Its own routes may not cover them, for example if it serves only {@code /shop}. Without the added
+ * routes, the callback would match no route or go to another application.
  */
 final class LoginRoutes {
 

@@ -181,8 +181,9 @@ final class OidcLogin implements Login {
     /**
      * Decrypts the login attempt in the {@code state} parameter. Returns null if it is invalid or expired.
      *
-     * <p>The secret is in a cookie, which the first characters of the parameter identify. Only that cookie is tried, so
-     * an attacker cannot waste CPU time by sending many cookies.
+     * <p>Decryption requires a secret that was stored in a browser cookie when the login began. The first characters of
+     * {@code state} say which cookie. Only that one is tried, so an attacker cannot waste CPU time by sending many
+     * cookies.
      */
     private @Nullable LoginAttempt attempt(String state, BrowserRequest browser, SessionKeys keys) {
         if (state.length() <= BROWSER_NAME_CHARS) {

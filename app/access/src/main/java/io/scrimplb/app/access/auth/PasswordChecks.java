@@ -53,9 +53,9 @@ public final class PasswordChecks implements AutoCloseable {
     private static final long MAX_WAIT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     /**
-     * The most time that one bcrypt hash can be charged. The worker limits its CPU use by sleeping in proportion to the
-     * time spent hashing. If the process were suspended during a hash, an uncapped sleep could make all queued requests
-     * time out.
+     * Caps the measured duration of one bcrypt hash. The worker limits its CPU use by sleeping in proportion to that
+     * duration. If the process is suspended during a hash, the hash appears very slow, and without the cap the worker
+     * could sleep until all queued requests time out.
      */
     private static final long MAX_CHARGE_NANOS = MAX_WAIT_NANOS / SHARE;
 
@@ -71,18 +71,18 @@ public final class PasswordChecks implements AutoCloseable {
     static final int MAX_NEW_HASHES = 8;
 
     /**
-     * Identifies a successful login in the cache. It is a keyed hash of all inputs to the password check.
+     * The cache key of a successful login: a keyed hash of all inputs to the password check, plus the client's address.
      *
-     * <p>The hash covers the client's address too. Otherwise an attacker could test guesses against another user's
-     * cached login, bypassing the cost of bcrypt.
+     * <p>A cache hit is answered at once, without running bcrypt. If the key lacked the address, an attacker anywhere
+     * could try passwords at high speed and watch for a hit on the real user's entry.
      */
     record Fingerprint(long high, long low) {}
 
     /**
      * A password submitted by a client.
      *
-     * @param hash the user's password hash. For an unknown user, another user's hash is used so that the check takes
-     *     equally long
+     * @param hash the stored hash to check the password against. If the user does not exist, the login always fails,
+     *     but another user's hash is checked anyway so that the response time does not reveal which users exist
      */
     record Guess(
             AuthSpec rule,

@@ -129,8 +129,8 @@ final class PasswordFilter implements RequestFilter {
     }
 
     /**
-     * Predicts what this filter would do with a request. It does not verify the password, because an attacker could
-     * then use previews to test guesses.
+     * Predicts what this filter would do with a request, assuming that any password in the request is correct.
+     * Verifying the password would let an attacker use previews to test guesses.
      */
     @Override
     public @Nullable LocalReply preview(FilteredRequest request) {

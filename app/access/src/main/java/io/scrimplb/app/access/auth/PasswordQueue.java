@@ -43,17 +43,15 @@ final class PasswordQueue<T> {
     private final Map<Client, Integer> strikes = new LinkedHashMap<>();
 
     /**
-     * The minimum hashing time charged to a tenant that joins the queue. It equals the total of the most recently
-     * served tenant.
-     *
-     * <p>The tenant with the lowest total is served first. If a new tenant started at zero, it could monopolize the
-     * queue.
+     * The tenant that has used the least hashing time is served first, so a newcomer that started at zero could
+     * monopolize the queue. To prevent this, a tenant's total is raised to at least this value when it queues an
+     * attempt. The value is the total of the most recently served tenant.
      */
     private long floorNanos;
 
     /**
-     * Returns whether a client may queue another password attempt. Every call, even a rejected one, lowers the client's
-     * priority in the queue.
+     * Counts a login attempt, and returns whether the client is still below its limit of queued attempts. The attempt
+     * counts even if the result is false. Clients with higher counts are served later.
      *
      * @param client the client's address, or its network for IPv6
      */

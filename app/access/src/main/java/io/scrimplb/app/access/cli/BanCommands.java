@@ -207,8 +207,8 @@ public record BanCommands(CommandContext context) {
     }
 
     /**
-     * Parses the address arguments. A picocli converter would give a misleading error: it would report a malformed
-     * address as an unexpected argument.
+     * Parses the address arguments. This is not left to picocli, the command-line parser, because it would misleadingly
+     * report a malformed address as an unexpected argument.
      */
     private static List<Network> given(PositionalParamSpec addresses) {
         try {

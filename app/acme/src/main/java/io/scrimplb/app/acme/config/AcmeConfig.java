@@ -31,8 +31,9 @@ public record AcmeConfig(
         int httpPort)
         implements RoutingHints {
     /**
-     * Returns the {@code acme} settings from the configuration file, or the defaults if the section is missing. The
-     * defaults matter when ACME is enabled through the shared {@code defaults/acme} document instead.
+     * Returns the {@code acme} section of the configuration file, or default settings if there is none. A missing
+     * section does not mean that ACME is off, because it can also be enabled for the whole cluster in the shared {@code
+     * defaults/acme} document.
      */
     public static AcmeConfig of(LoadBalancerConfig config) {
         return config.section(AcmeConfig.class)

@@ -125,8 +125,8 @@ public final class AcmeSchema implements ConfigSection {
                     acme.path(DNS),
                     "is required with challenge dns-01; configure your DNS provider under this key, or set 'dns-hook'");
         }
-        // HTTP-01 needs a plain HTTP port. The port need not be 80, because a proxy in front may forward the CA's
-        // requests.
+        // The CA sends HTTP-01 requests to port 80, but a proxy in front of us may forward them to another port. So
+        // accept any plain HTTP port.
         if (acme.is(CHALLENGE, AcmeConfig.Challenge.HTTP_01::equals) && !TlsSchema.answersPlainHttp(balancer)) {
             problems.add(
                     acme,

@@ -51,8 +51,8 @@ final class Acme4jHttpClient extends HttpClient {
                             status -> BoundedHttpClient.MAX_BYTES,
                             (head, body) -> pass(body, handler.apply(head)));
         } catch (InterruptedIOException e) {
-            // Leave the thread's interrupt flag set. acme4j reports this exception as a network error, so the flag is
-            // the only sign of the interruption.
+            // Contrary to convention, throw this without clearing the interrupt flag. acme4j turns the exception into a
+            // network error, so its caller needs the flag to recognize the interruption.
             throw new InterruptedException();
         } catch (IOException e) {
             if (e.getCause() instanceof TimeoutException) {

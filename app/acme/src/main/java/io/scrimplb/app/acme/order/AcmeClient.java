@@ -180,8 +180,8 @@ final class AcmeClient {
     }
 
     /**
-     * Submits the signing request for an order. This replaces acme4j's {@code Order.execute}, because a call to that
-     * method does not compile without BouncyCastle.
+     * Submits the certificate signing request for an order. We cannot use acme4j's {@code Order.execute} for this,
+     * because compiling a call to it requires BouncyCastle, which is not among our dependencies.
      */
     static void finalizeOrder(Login login, Order order, byte[] signingRequest) throws AcmeException {
         JSONBuilder claims = new JSONBuilder();

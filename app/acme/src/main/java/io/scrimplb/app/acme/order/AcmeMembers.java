@@ -28,7 +28,7 @@ final class AcmeMembers {
      */
     static final Duration HELLO_TIMEOUT = Duration.ofSeconds(10);
 
-    /** How long to wait for a participating peer to send its certificates. */
+    /** How long to wait for another load balancer that uses the same CA to send its certificates. */
     static final Duration SYNC_TIMEOUT = Duration.ofSeconds(30);
 
     /**
@@ -109,10 +109,12 @@ final class AcmeMembers {
     }
 
     /**
-     * Returns the leader, the one load balancer that orders certificates. The leader is the oldest member that uses
-     * automatic certificates. During a network partition, each side has its own leader.
+     * Returns the leader, which is the load balancer that orders certificates for the cluster. Load balancers that use
+     * automatic certificates say so in a hello message, and the oldest of them is the leader. During a network
+     * partition, each side has its own leader.
      *
-     * @return the leader's ID, or empty while waiting for the first cluster view or for an older member's hello message
+     * @return the leader's ID, or empty if it cannot be determined yet, because the member list or an older load
+     *     balancer's hello message is still awaited
      */
     Optional<String> leader(Instant now) {
         for (Member member : order) {
@@ -215,8 +217,8 @@ final class AcmeMembers {
     }
 
     /**
-     * Returns whether a peer left the cluster before it had sent all its certificate data. The data may still arrive,
-     * because a busy peer is sometimes mistaken for dead and then rejoins.
+     * Returns whether this load balancer may be missing certificates because a peer left the cluster before sending
+     * them all. The result becomes false again if that peer rejoins and completes the transfer.
      */
     boolean missesOne() {
         return missed != null;

@@ -96,8 +96,8 @@ final class AcmeOrder {
     private final Optional<IssuedCertificate> predecessor;
 
     /**
-     * @param record the history of this host
-     * @param predecessor the certificate to renew
+     * @param record the history of earlier certificate orders for {@code host}
+     * @param predecessor the certificate being renewed, or empty if there is none
      */
     AcmeOrder(
             OrderContext context,
@@ -166,8 +166,8 @@ final class AcmeOrder {
                 throw e;
             }
         } catch (AcmeServerException e) {
-            // The order is worth resuming if we have sent the signing request, because the CA may have issued the
-            // certificate already.
+            // We hold a key for the host only if the order got as far as the signing request. The CA may then have
+            // issued the certificate despite the error, so the next attempt should resume this order.
             throw OrderFailure.of(e, context.now()).resumable(keys.contains(host));
         } catch (AcmeException | AcmeLazyLoadingException | AcmeProtocolException | IOException e) {
             LOG.debug("an order for {} stopped", host, e);
@@ -266,8 +266,8 @@ final class AcmeOrder {
                 return certificate;
             }
         }
-        // Even the status VALID is a failure here. It means that another load balancer completed the order, and we do
-        // not have the certificate's private key.
+        // We have not obtained a usable certificate. The order's status can still be VALID, if another load balancer
+        // completed it, but then only that load balancer has the private key.
         String why =
                 order.getError().map(OrderFailure::text).orElse("the order ended with status " + order.getStatus());
         throw OrderFailure.authority(why)

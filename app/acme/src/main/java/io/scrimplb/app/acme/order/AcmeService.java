@@ -114,11 +114,10 @@ public final class AcmeService implements Feature {
             wait.shorten();
         }
         publisher.refresh();
-        // Report the problems of the service as a whole. Problems with individual certificates are reported through the
-        // registry.
+        // Publish the problems that affect the whole ACME service, such as a failure to save its state.
         context.addProblems(problems);
-        // Handle membership changes synchronously. Otherwise we could report "ready" before noticing that a new peer
-        // has certificates for us.
+        // At startup, this load balancer waits for its peers' certificates before it reports itself ready. Handle
+        // membership changes synchronously, so that the wait cannot end before a newly joined peer has been noticed.
         peers.watch(Runnable::run, this::viewChanged);
         sharing.open(this::checkForOther);
     }
@@ -129,7 +128,8 @@ public final class AcmeService implements Feature {
     }
 
     /**
-     * Changes the contact email address, for example after the CA rejected it. An existing account keeps its address.
+     * Sets the email address to use when registering an account with the CA, for example after the CA rejected the
+     * previous address. Does not update an account that is already registered.
      */
     public void contact(String email) {
         client.contact(email);
@@ -245,8 +245,9 @@ public final class AcmeService implements Feature {
     }
 
     /**
-     * Checks whether startup is still waiting for certificates from other load balancers. When the wait ends, the
-     * received certificates are installed first. Only then may this load balancer report that it is ready.
+     * Updates whether startup must keep waiting for certificates from other load balancers. Ending the wait lets this
+     * load balancer report that it is ready, so the certificates received so far are installed before the wait is
+     * ended.
      */
     private void updateAwaited() {
         boolean viewed = !state.members().self().isEmpty();

@@ -100,8 +100,9 @@ final class AcmeState {
     }
 
     /**
-     * Returns the current time, truncated to milliseconds. Failed orders are identified by their timestamps, and peers
-     * exchange only milliseconds. With more precision, the same failure could be counted twice.
+     * Returns the current time, truncated to milliseconds, the precision with which load balancers exchange times. A
+     * failed certificate order is identified by its timestamp. If ours were more precise, the copy that a peer sends
+     * back would not match, and would count as a second failure.
      */
     Instant now() {
         return clock.instant().truncatedTo(ChronoUnit.MILLIS);
@@ -154,10 +155,11 @@ final class AcmeState {
     }
 
     /**
-     * Adopts an ACME account, unless we already have an account that is at least as old. An account is never adopted if
-     * the CA has stopped recognizing it.
+     * Switches to the given ACME account if we have none, or if it is older than ours. Preferring the oldest makes all
+     * load balancers settle on the same account. The candidate is ignored if the CA has told us that it no longer knows
+     * that account.
      *
-     * @return whether the account was adopted
+     * @return whether we switched to the account
      */
     boolean add(AcmeAccount candidate) {
         if (ledger.isLost(candidate) || (account != null && AcmeAccount.BETTER.compare(candidate, account) <= 0)) {

@@ -52,7 +52,7 @@ final class AcmeWorkers {
     /**
      * Starts a cancellable blocking task on its own worker.
      *
-     * @param work receives its own task handle, so that it can identify itself when it finishes
+     * @param work the code to run. Its argument is the same task object that this method returns
      */
     BlockingTask start(Instant now, Consumer<BlockingTask> work) {
         BlockingTask task = new BlockingTask(now);

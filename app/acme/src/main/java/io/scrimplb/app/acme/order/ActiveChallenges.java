@@ -127,8 +127,8 @@ final class ActiveChallenges {
         Set<SharedChallenge> all = new LinkedHashSet<>(own);
         byMember.values().forEach(challenges -> all.addAll(challenges.challenges()));
         orphans.values().removeIf(orphan -> clock.instant().isAfter(orphan.until()));
-        // Keep answering challenges from peers that have left. The proxy accepts only one TLS-ALPN-01 challenge per
-        // host, so current members' challenges take precedence.
+        // Add the challenges of peers that have left the cluster, since the CA may still validate them. Skip hosts for
+        // which a current member has a challenge, because the proxy accepts only one TLS-ALPN-01 challenge per host.
         Set<String> hosts = all.stream().map(SharedChallenge::host).collect(Collectors.toSet());
         orphans.values().stream()
                 .map(Orphan::challenge)
@@ -171,8 +171,9 @@ final class ActiveChallenges {
     }
 
     /**
-     * Notifies waiting orders and peers if their challenges can now be answered. Call this whenever a load balancer
-     * becomes ready for a challenge or leaves the cluster.
+     * Completes the futures whose wait is over. A peer waits until this load balancer serves the peer's challenges, and
+     * a local certificate order waits until all load balancers serve its challenge. Call this whenever a load balancer
+     * starts serving a challenge, or leaves the cluster and so need not be waited for.
      */
     void completeWaiting() {
         byMember.forEach((member, listing) -> {

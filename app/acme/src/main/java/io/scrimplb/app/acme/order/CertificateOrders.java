@@ -177,7 +177,8 @@ final class CertificateOrders {
     private void run(String host, AcmeOrder order, AcmeWorkers.BlockingTask task) {
         try {
             IssuedCertificate certificate = order.run();
-            // Keep the certificate even if another load balancer has become the leader.
+            // Another load balancer may have taken over the ordering while this order ran. The certificate is valid
+            // regardless, so keep it.
             workers.events().execute(() -> {
                 running.remove(host, task);
                 issued(certificate);
@@ -295,7 +296,10 @@ final class CertificateOrders {
         }
     }
 
-    /** Stops all orders and prevents new orders. A certificate that has already been signed is still kept. */
+    /**
+     * Stops all orders and prevents new ones. If the CA has already issued the certificate for a running order, that
+     * certificate is still kept.
+     */
     void close() {
         closed = true;
         running.values().forEach(AcmeWorkers.BlockingTask::stop);

@@ -99,12 +99,12 @@ final class CertificatePublisher {
     }
 
     /**
-     * Returns whether the proxy should use the host's own ACME certificate.
+     * Returns whether the proxy should use the ACME certificate that was issued for exactly this host.
      *
-     * <p>A certificate that is valid and still being renewed is always used. Any other is a last resort, used only if
-     * no certificate file or wildcard covers the host.
+     * <p>If neither a certificate file nor a wildcard ACME certificate covers the host, there is no alternative, so the
+     * answer is yes. Otherwise the certificate is used only if it is both valid and {@code wanted}.
      *
-     * @param wanted whether the certificate is still being renewed
+     * @param wanted whether automatic renewal is still enabled for the certificate
      * @param files the host names covered by valid certificate files
      * @param valid the hosts that have a valid ACME certificate
      */

@@ -83,8 +83,8 @@ final class CertificateSharing {
     static final Question<Hello, Hello> HELLO = new Question<>("acme-hello", HELLO_CODEC, HELLO_CODEC);
 
     /**
-     * Asks another load balancer to serve a list of challenges. The receiver sends an empty response once its proxy is
-     * serving them.
+     * Asks another load balancer to serve our ACME challenges, because the CA's validation request may reach any load
+     * balancer. The receiver acknowledges with an empty string once it is serving them.
      */
     static final Question<ActiveChallenges.Listing, String> SHOW =
             new Question<>("acme-challenges", Codec.of(ActiveChallenges.Listing.class), Codec.TEXT);
@@ -161,13 +161,13 @@ final class CertificateSharing {
     }
 
     /**
-     * Sends the periodic hello messages that are due. Also rechecks the orders that are waiting for peers to confirm a
-     * challenge. A silent peer eventually times out, and the order can then proceed without it.
+     * Sends the periodic hello messages that are due. Also resumes any certificate order that was waiting for peers to
+     * confirm a challenge, once each of those peers has confirmed or timed out.
      */
     void tick() {
         for (String id : state.members().dueForHello(state.now())) {
-            // A peer without automatic certificates never answers. If this peer seems to be one, send the hello only
-            // once.
+            // An unanswered hello is normally resent. Do not resend it to a peer that seems to have automatic
+            // certificates turned off, because such a peer never answers.
             boolean once = state.members().nonParticipants(state.now()).contains(id);
             peers.ask(
                     once ? HELLO.withResendInterval(Duration.ZERO) : HELLO,

@@ -39,7 +39,7 @@ final class CertificateStore {
      */
     private static final String WILDCARD_ON_DISK = "+";
 
-    /** How long an expired certificate is kept if its host no longer needs an automatic certificate. */
+    /** A certificate that is no longer needed is deleted this long after it expires. */
     private static final Duration KEPT = Duration.ofDays(7);
 
     /**
@@ -135,10 +135,11 @@ final class CertificateStore {
     }
 
     /**
-     * Makes room for {@code candidate} by evicting the certificate that expires first.
+     * Tries to make room for {@code candidate} by deleting the unneeded certificate that expires first. Deletes nothing
+     * if {@code candidate} is also unneeded and expires even sooner.
      *
-     * @param wanted the hosts whose certificates must not be evicted
-     * @return false if nothing can be evicted, or if {@code candidate} itself would be the first to go
+     * @param wanted the hosts whose certificates are needed
+     * @return whether a certificate was deleted
      */
     private boolean makeRoom(IssuedCertificate candidate, Set<String> wanted) {
         Optional<IssuedCertificate> first = Stream.concat(certificates.values().stream(), Stream.of(candidate))

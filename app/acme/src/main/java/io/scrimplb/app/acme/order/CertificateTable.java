@@ -28,8 +28,9 @@ final class CertificateTable implements TableStorage<CertificateTable.Entry> {
      *
      * <p>{@code LEDGER} precedes {@code ACCOUNT}, because the ledger records whether the CA still accepts the account.
      *
-     * <p>{@code CERTIFICATE} precedes {@code HOST_RECORD}. A load balancer that had only the host record would lack the
-     * certificate, yet would not order one.
+     * <p>{@code CERTIFICATE} precedes {@code HOST_RECORD}, which is one host's order history. After a successful order,
+     * that history blocks further orders for a while. If it arrived first, the load balancer would have no certificate
+     * and be unable to order one.
      */
     enum Kind {
         /** The history of certificate orders across all hosts, such as the times of recent orders. */

@@ -6,14 +6,16 @@ import java.util.function.LongSupplier;
 /** Decides how long a starting load balancer waits to receive certificates from its peers. Thread-safe. */
 final class CertificateWait {
     /**
-     * The normal timeout for receiving certificates from peers at startup. It leaves time for a split cluster to
-     * reunite. If the load balancer gave up too early, its clients would get a self-signed certificate.
+     * How long a starting load balancer normally waits to receive certificates from its peers. It may initially be cut
+     * off from them, so the timeout allows for finding them and merging into one cluster. If it gave up too early, it
+     * would serve its clients a self-signed certificate.
      */
     private static final Duration LIMIT = AcmeMembers.SYNC_TIMEOUT;
 
     /**
-     * The reduced timeout for receiving certificates from peers. It applies during {@code --replace}, among other
-     * cases, so it must expire before the old process gives up on the new one.
+     * The timeout for receiving certificates from peers after {@code shorten} has been called. One such case is a start
+     * with {@code --replace}, where the old process waits only a limited time for this one to become ready. This
+     * timeout must be shorter than that time.
      */
     private static final Duration SHORT_LIMIT = Duration.ofSeconds(10);
 
@@ -50,11 +52,12 @@ final class CertificateWait {
     }
 
     /**
-     * Records a change in cluster membership. A new peer may bring certificates, so the wait continues until {@link
-     * #viewHandled} is called or the timeout expires.
+     * Records a change in cluster membership. A newly joined load balancer may have certificates to share. Unless it
+     * times out, the wait for certificates therefore lasts at least until the caller has processed the change and
+     * called {@link #viewHandled}.
      *
-     * <p>The timeout restarts when this load balancer joins the cluster. It restarts again when the first peer appears,
-     * unless {@code shorten} has been called.
+     * <p>The first call, which means that this load balancer has joined the cluster, restarts the timeout. So does the
+     * first call that reports another load balancer, unless the wait has been cut short with {@code shorten}.
      */
     synchronized void viewChanged(boolean hasAnother) {
         if (!joined || (hasAnother && !metAnother && !shortened)) {
@@ -65,7 +68,10 @@ final class CertificateWait {
         unhandledViews++;
     }
 
-    /** Records that a cluster membership change has been processed. Call {@link #awaiting} before this method. */
+    /**
+     * Records that a cluster membership change has been processed. First call {@link #awaiting} to say whether the new
+     * members may send certificates. Otherwise the wait could end before those arrive.
+     */
     synchronized void viewHandled() {
         unhandledViews--;
     }

@@ -176,8 +176,8 @@ final class DomainValidation {
     }
 
     /**
-     * Returns whether an application's rights allow a challenge record at {@code name}. For example, the right to
-     * {@code example.com} also covers {@code _acme-challenge.example.com}.
+     * Returns whether a DNS challenge record may be written at {@code name} on behalf of an application with the given
+     * rights. Permission to use {@code example.com} includes {@code _acme-challenge.example.com}.
      */
     static boolean mayWrite(Claims rights, String name) {
         String domain = name.startsWith(RECORD) ? name.substring(RECORD.length()) : name;

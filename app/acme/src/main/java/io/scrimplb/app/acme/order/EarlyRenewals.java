@@ -13,14 +13,15 @@ import java.util.Optional;
  */
 final class EarlyRenewals {
     /**
-     * Minimum age of a certificate before an operator may renew it. Let's Encrypt allows five identical certificates
-     * per week. Early renewals can use at most four, which leaves one for the regular renewal.
+     * Minimum age of a certificate before an operator may renew it manually. Two days allows at most four manual
+     * renewals per week. Let's Encrypt issues five identical certificates per week, so one is left for the automatic
+     * renewal.
      */
     static final Duration LEAST_AGE = Duration.ofDays(2);
 
     /**
-     * Lowers the minimum age for short-lived certificates. An operator may always renew after a third of the
-     * certificate's lifetime.
+     * An operator may renew a certificate once {@code 1/AGE_PART} of its lifetime has passed, even if it is younger
+     * than {@code LEAST_AGE}. This matters only for short-lived certificates.
      */
     private static final int AGE_PART = 3;
 
@@ -41,7 +42,8 @@ final class EarlyRenewals {
         }
         Instant now = state.now();
         Optional<Instant> earliest = state.certificates().certificate(host).map(EarlyRenewals::earliest);
-        // Refuse to renew a recently issued certificate, unless the operator is retrying a failed renewal.
+        // CAs limit how many certificates they issue per name, so refuse to renew one that was issued recently. If a
+        // renewal has already been attempted and failed, however, let the operator retry it.
         if (earliest.filter(now::isBefore).isPresent()
                 && state.ledger().host(host).streak() == 0) {
             return new RenewalReply(

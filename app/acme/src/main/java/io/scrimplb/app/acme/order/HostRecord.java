@@ -65,8 +65,11 @@ record HostRecord(
     }
 
     /**
-     * Returns the timestamp for an update of this record. It is normally the current time. If this machine's clock is
-     * slightly behind, it is the previous timestamp plus 1 ms, so that the update still wins merges.
+     * Returns the timestamp for an update of this record, normally the current time.
+     *
+     * <p>When load balancers merge their copies, the later timestamp wins. The previous timestamp may come from a clock
+     * that is slightly ahead of ours. In that case, the result is that timestamp plus 1 ms, so that the update is not
+     * lost.
      */
     private Instant nextUpdate(Instant now) {
         return now.isAfter(updated) || updated.isAfter(now.plus(OrderLedger.FUTURE)) ? now : updated.plusMillis(1);
@@ -132,10 +135,10 @@ record HostRecord(
     }
 
     /**
-     * Returns a copy with a shorter backoff, because an operator has asked for the certificate now. Delays imposed by
-     * the CA still apply.
+     * Returns a copy that allows the next attempt sooner, because an operator has asked for the certificate. Only our
+     * own backoff is shortened, not a delay imposed by the CA.
      *
-     * @param rest the new backoff, measured from this record's last update
+     * @param rest the length to which the backoff is shortened, measured from this record's last update
      */
     HostRecord requested(Duration rest, Instant now) {
         Instant earliest = updated.plus(rest).isAfter(now) ? updated.plus(rest) : now;

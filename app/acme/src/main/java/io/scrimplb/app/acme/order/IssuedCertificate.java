@@ -25,9 +25,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class IssuedCertificate {
     /**
-     * Ranks the certificates for a host, so that all load balancers independently choose the same certificate. The most
-     * recently issued certificate ranks highest, even if its lifetime is shorter. Ties are broken by later expiry and
-     * then by fingerprint.
+     * Ranks the certificates for a host, so that all load balancers independently choose the same one. The most
+     * recently issued certificate ranks highest. Ties are broken by later expiry and then by fingerprint.
      */
     static final Comparator<IssuedCertificate> BETTER = Comparator.comparing(IssuedCertificate::notBefore)
             .thenComparing(IssuedCertificate::notAfter)

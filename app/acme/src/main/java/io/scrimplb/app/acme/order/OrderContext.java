@@ -111,8 +111,8 @@ final class OrderContext {
      * @throws OrderFailure if a load balancer does not confirm in time
      */
     void show(SharedChallenge challenge) throws OrderFailure, InterruptedException {
-        // Completes when all load balancers are serving the challenge. It must be cancelled on failure, or
-        // ActiveChallenges would hold on to it.
+        // Completes when all load balancers are serving the challenge. ActiveChallenges keeps this future until it is
+        // done, so the finally block cancels it to avoid a leak.
         CompletableFuture<Void> everywhere = new CompletableFuture<>();
         try {
             long revision = workers.call(() -> {
@@ -154,8 +154,8 @@ final class OrderContext {
     }
 
     /**
-     * Tests that the host name leads to this cluster, by fetching an HTTP-01 challenge as the CA would. The request is
-     * delegated to another load balancer if possible.
+     * Tests that the host name leads to this cluster, by fetching an HTTP-01 challenge as the CA would. A randomly
+     * chosen peer is asked to do the fetching. This load balancer does it itself only if it has no peers.
      */
     PreflightCheck.Result fetch(SharedChallenge.Http challenge) throws InterruptedException {
         int port = settings.httpPort();

@@ -44,8 +44,8 @@ final class OrderFailure extends Exception {
          */
         AUTHORITY,
         /**
-         * The order failed without counting toward the CA's limits, for example because DNS points elsewhere or the
-         * network is down.
+         * A failure that does not count toward the CA's rate limits. For example, the CA was unreachable, or our own
+         * DNS check found that the host does not point to this cluster.
          */
         LOCAL
     }
@@ -67,8 +67,8 @@ final class OrderFailure extends Exception {
     }
 
     /**
-     * Creates a failure that does not count toward the CA's rate limits. A wrong DNS record is an example. The order
-     * can be resumed, and orders for other hosts are not delayed.
+     * Creates a failure that was detected on our side, such as a wrong DNS record, and so does not count toward the
+     * CA's rate limits. The order can be resumed, and orders for other hosts are not delayed.
      */
     static OrderFailure local(String reason) {
         return new OrderFailure(Kind.LOCAL, printable(reason), null, false, true);

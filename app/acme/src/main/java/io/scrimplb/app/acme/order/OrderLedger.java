@@ -39,8 +39,8 @@ final class OrderLedger {
     private static final Duration LONGEST_AUTHORITY_PAUSE = Duration.ofHours(3);
 
     /**
-     * Sanity limit for a pause that affects all hosts. A longer pause must come from a wrong clock and is ignored. The
-     * extra hour allows for jitter and clock skew.
+     * The longest plausible pause in ordering certificates for all hosts: the maximum backoff, plus an hour for jitter
+     * and clock skew. A pause that ends later must have been computed with a wrong clock, and is ignored.
      */
     private static final Duration LONGEST_PAUSE_FOR_ALL = LONGEST_AUTHORITY_PAUSE.plusHours(1);
 
@@ -59,8 +59,8 @@ final class OrderLedger {
     private static final Duration REQUESTED_PAUSE = Duration.ofMinutes(1);
 
     /**
-     * Maximum cooldown for a host after a successful order. The cooldown prevents an endless loop if a new certificate
-     * is immediately due for renewal.
+     * After a certificate is issued, further orders for the same host are blocked for at most this long. Without the
+     * block, a CA whose certificates are immediately due for renewal would receive an endless series of orders.
      */
     private static final Duration LONGEST_REST = Duration.ofDays(1);
 
@@ -134,8 +134,8 @@ final class OrderLedger {
         }
 
         /**
-         * Merges the entries of two load balancers. Keeps the backoff that ends later, and combines the lists of
-         * accounts that the CA no longer knows.
+         * Merges this record with another load balancer's copy, combining their lists of lost accounts. The other
+         * copy's pause in ordering is adopted if it ends after ours but no later than {@code latest}.
          */
         AllHosts merged(AllHosts other, Instant latest) {
             List<String> more = new ArrayList<>(lostAccounts);
@@ -144,8 +144,8 @@ final class OrderLedger {
                     .forEach(more::add);
             boolean later = other.notBefore.isAfter(notBefore) && !other.notBefore.isAfter(latest);
             AllHosts paused = later ? other : this;
-            // If lostAccounts is full, ignore the peer's list. Otherwise, two load balancers with different full lists
-            // would keep evicting and resending each other's entries forever.
+            // Do not evict our own lost accounts from a full list to make room for the peer's. Two load balancers with
+            // different full lists would keep swapping entries, and each swap would trigger another message.
             return new AllHosts(
                     paused.notBefore,
                     paused.streak,
@@ -272,8 +272,9 @@ final class OrderLedger {
         if (!failure.isForAllHosts()) {
             all = all.recovered();
         } else if (!pauseForAll(now).isAfter(now)) {
-            // Pause ordering for all hosts. Honour the CA's Retry-After only if it is shorter than our backoff. A long
-            // Retry-After may apply to this host alone.
+            // This kind of failure affects every host, so pause all ordering for our usual backoff time. The CA's
+            // Retry-After can shorten this pause but cannot extend it, because a long Retry-After may be meant only for
+            // the host that failed.
             Instant until = now.plus(pause(failure.kind(), all.streak(), all.refusals(), chance));
             Instant asked = failure.notBefore().orElse(until);
             all = all.paused(failure.kind(), asked.isBefore(until) && asked.isAfter(now) ? asked : until);
@@ -293,8 +294,8 @@ final class OrderLedger {
     }
 
     /**
-     * Records the renewal window that the CA suggests for a host. Does nothing if an operator has requested an
-     * immediate renewal.
+     * Records the period in which the CA suggests renewing a host's certificate. If an operator has asked for immediate
+     * renewal, that request takes precedence and the suggestion is ignored.
      */
     void suggested(String host, RenewalSchedule.Window window, Instant now) {
         if (host(host).window().filter(RenewalSchedule.Window::isRequested).isEmpty()) {
@@ -352,10 +353,11 @@ final class OrderLedger {
     }
 
     /**
-     * Returns the delay before retrying a failed order.
+     * Returns the delay before retrying a failed order. The delay grows with {@code refusals} if the CA rejected the
+     * order, and with {@code streak} otherwise.
      *
-     * @param streak the number of previous failures. Used if this failure was local
-     * @param refusals the number of previous rejections by the CA. Used if this failure was a rejection
+     * @param streak the number of previous consecutive failures
+     * @param refusals the number of previous rejections by the CA
      */
     private static Duration pause(OrderFailure.Kind kind, int streak, int refusals, double chance) {
         boolean authority = kind == OrderFailure.Kind.AUTHORITY;

@@ -21,11 +21,11 @@ import java.util.concurrent.TimeoutException;
  * Checks that a host name points to this cluster, before ordering a certificate. This avoids failed validations, which
  * count toward the CA's rate limits. May block for several seconds. Thread-safe.
  *
- * <p>The HTTP check fetches the challenge, just as the CA will. The DNS check verifies that every address of the host
- * belongs to a load balancer, because the CA may pick any address.
+ * <p>The HTTP check fetches the challenge, just as the CA will.
  *
- * <p>Other addresses are tolerated if they could belong to a CDN or a NAT gateway. NAT is assumed for an IP version if
- * no load balancer has a public address of that version.
+ * <p>The DNS check examines all addresses of the host, because the CA may pick any of them. Each must belong to a load
+ * balancer, or plausibly to a CDN or NAT gateway in front of one. A NAT gateway is plausible if no load balancer has a
+ * public address of the same IP version.
  */
 final class PreflightCheck {
     enum Outcome {
@@ -46,7 +46,7 @@ final class PreflightCheck {
      */
     record Result(Outcome outcome, String detail) {}
 
-    /** How long to wait for the response headers. CAs wait longer than this. */
+    /** How long our own request for the challenge URL waits for the response headers. */
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
     /** Maximum response size. The longest challenge response is about 640 bytes. */
@@ -146,8 +146,9 @@ final class PreflightCheck {
                 Optional.of("another server answers at http://" + host + " (" + result.detail()
                         + "); point the domain to this load balancer, or set acme.check to false to order without"
                         + " this check");
-            // A machine behind NAT often cannot reach its own public address, even though the CA can. So treat silence
-            // as a failure only if the host resolves directly to the load balancers.
+            // Our test request got no answer. That proves a fault only if the name resolves to the load balancers' own
+            // addresses. Any other address may belong to a NAT router, which the CA can often reach from outside even
+            // though we cannot from inside.
             case NOBODY ->
                 own.containsAll(resolved)
                         ? Optional.of("http://" + host + " cannot be reached: " + result.detail()
@@ -164,8 +165,8 @@ final class PreflightCheck {
      * @param own the addresses of the load balancers
      */
     static boolean mayBeProxied(Collection<InetAddress> resolved, Set<InetAddress> own) {
-        // Be stricter with the first address, because the HTTP check will connect there. It must definitely be outside
-        // the cluster.
+        // An unfamiliar address could still be our own NAT gateway. Rule that out for the first address, which is the
+        // one that the HTTP check connects to.
         return resolved.stream().noneMatch(own::contains)
                 && resolved.stream().limit(1).anyMatch(first -> isForeign(first, own));
     }

@@ -26,7 +26,10 @@ final class RenewalSchedule {
             }
         }
 
-        /** Returns the zero-length window that represents an operator's request for immediate renewal. */
+        /**
+         * Returns a renewal window that starts and ends at {@code now}. This is how an operator's request for immediate
+         * renewal is stored.
+         */
         static Window requested(Instant now) {
             return new Window(now, now);
         }

@@ -38,8 +38,8 @@ record WantedCertificates(SortedSet<String> hosts, SortedMap<String, Problem> re
     private static final int MAX_CHARACTERS = 253;
 
     /**
-     * The CA looks up {@code _acme-challenge.HOST} (RFC 8555, 8.4), so this prefix must also fit within the length
-     * limit.
+     * Length of the prefix that a DNS-01 challenge adds to the host name (RFC 8555, 8.4). The prefix and the host name
+     * together must not exceed the maximum length of a DNS name.
      */
     private static final int CHALLENGE_LABEL_CHARACTERS = "_acme-challenge.".length();
 
@@ -79,8 +79,8 @@ record WantedCertificates(SortedSet<String> hosts, SortedMap<String, Problem> re
                 Comparator.comparing((String host) -> !valid.contains(host)).thenComparing(Comparator.naturalOrder()));
         for (String host : order) {
             String wildcard = CertificateNames.wildcard(host);
-            // Skip the host if it is already covered by a certificate file or a wildcard certificate. A pending
-            // wildcard order is not enough, because the order may be slow or fail.
+            // A host needs no certificate of its own if a certificate file or an issued wildcard certificate covers it.
+            // A wildcard certificate that has only been ordered does not count, because the order may be slow or fail.
             boolean covered = CertificateNames.covers(inFiles, host)
                     || (held.contains(wildcard)
                             && valid.contains(wildcard)
@@ -131,7 +131,10 @@ record WantedCertificates(SortedSet<String> hosts, SortedMap<String, Problem> re
         return refusal(host, true, true).isEmpty();
     }
 
-    /** Returns whether any CA could issue a certificate for this host name. Returns false for wildcards. */
+    /**
+     * Returns whether {@code host} is a plain host name, not a wildcard, for which a public or private CA could issue a
+     * certificate.
+     */
     static boolean isIssuableName(String host) {
         return refusal(host, false, true).isEmpty();
     }

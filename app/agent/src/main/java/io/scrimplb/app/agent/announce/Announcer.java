@@ -54,10 +54,11 @@ public final class Announcer implements Feature, MembershipEvents {
         Optional<Membership> membership();
 
         /**
-         * Sends an announcement to the load balancers.
+         * Sends an announcement to the load balancers, in one of two forms.
          *
-         * @param located the same announcement, but with the applications' actual listening addresses. Sent to load
-         *     balancers on this machine
+         * @param announcement the form for load balancers on other machines
+         * @param located the form for load balancers on this machine, which contains the addresses on which the
+         *     applications were found to be listening
          */
         void announce(Announcement announcement, Announcement located);
     }
@@ -75,8 +76,8 @@ public final class Announcer implements Feature, MembershipEvents {
     private final ApplicationProbe probe;
 
     /**
-     * The actual addresses of endpoints that do not listen on their default address. The keys look like {@code
-     * blog/8081}.
+     * An application may have several possible listening addresses, and the first is assumed by default. This map
+     * records those that were found at another address. The keys combine name and port, as in {@code blog/8081}.
      */
     private Map<String, InetAddress> unusual = Map.of();
 
@@ -188,8 +189,9 @@ public final class Announcer implements Feature, MembershipEvents {
     }
 
     /**
-     * Waits until the applications' ports have been probed, and returns the applications that did not respond. Gives up
-     * and returns an empty set after {@code PROBE_SECONDS}, so that a slow probe cannot hold up the caller.
+     * Waits until the applications' ports have been probed, and returns the applications that did not respond. If
+     * probing takes longer than {@code PROBE_SECONDS}, returns an empty set, so an empty result does not prove that all
+     * applications responded.
      */
     public Set<Application> awaitProbe() {
         return announcement().applications().isEmpty()
@@ -283,8 +285,8 @@ public final class Announcer implements Feature, MembershipEvents {
     }
 
     /**
-     * Records the endpoints' actual listening addresses. If a load balancer on this machine connects to them directly,
-     * any change triggers a new announcement.
+     * Records the addresses on which the applications were found to be listening. A load balancer on this machine needs
+     * them if it connects without a tunnel, so in that case a change triggers a new announcement.
      */
     synchronized void listenAt(Map<Application, InetSocketAddress> places) {
         Map<String, InetAddress> next = new HashMap<>(unusual);
@@ -349,11 +351,11 @@ public final class Announcer implements Feature, MembershipEvents {
     }
 
     /**
-     * Tells the load balancers to send new requests to other endpoints, and waits up to {@code limit} for the requests
-     * in flight to finish.
+     * Tells the load balancers that this process is leaving, and waits up to {@code limit} for the requests in flight
+     * to finish.
      *
-     * <p>An application that runs only on this machine keeps receiving requests for a while, in case this process is
-     * just restarting.
+     * <p>The load balancers send new requests to other machines where possible. If an application runs only on this
+     * machine, they keep using it for a while, in case this process is just restarting.
      */
     public void drain(Duration limit) {
         log.info("shutting down; waiting up to {} s for requests in flight to finish", limit.toSeconds());

@@ -58,8 +58,8 @@ public final class ApplicationChanges implements MembershipEvents {
     private static final Duration PATIENCE = Duration.ofSeconds(10);
 
     /**
-     * The retry delay for inquiries. It increases with each retry, because a load balancer accepts only about four
-     * messages per second from a backend.
+     * The delay before asking the load balancers about an application again. It grows with each retry to stay within
+     * their rate limit, which is about four messages per second for each backend.
      */
     private static final Backoff ASK_AGAIN = Backoff.ofMillis(50, 1_000);
 
@@ -86,9 +86,9 @@ public final class ApplicationChanges implements MembershipEvents {
      *
      * @param name the application name given by the user. The file may also define other applications
      * @param before the current file, which is empty for a new application
-     * @param after the new file, which may have moved into the state directory
-     * @param setsTarget whether the user gave a target, such as a port. The user's target always replaces a target set
-     *     by {@code scrimp deploy}
+     * @param after the file to write. It may be in the state directory even if {@code before} is not
+     * @param setsTarget whether the user specified where requests should go, such as a port. If so, this overrides any
+     *     destination set earlier by {@code scrimp deploy}
      */
     public record Change(String name, ApplicationFile before, ApplicationFile after, boolean setsTarget) {
         /** Returns the first endpoint of each new or modified application. */
@@ -183,10 +183,11 @@ public final class ApplicationChanges implements MembershipEvents {
     }
 
     /**
-     * Returns the file that defines an application, even if the file is currently invalid. Returns empty if this
-     * process has no such application.
+     * Returns the application file that defines an application, even if the file is currently invalid. Returns empty if
+     * this process has no such application.
      *
-     * @throws RefusedException if the application is not defined in an application file
+     * @throws RefusedException if the application exists but is defined elsewhere, such as in the main configuration
+     *     file
      */
     public Optional<ApplicationFile> file(String name) throws RefusedException {
         Optional<ValueOrigin> elsewhere = announcer.origin(name).filter(origin -> !files.defines(name, origin));
@@ -199,8 +200,8 @@ public final class ApplicationChanges implements MembershipEvents {
     /**
      * Returns an application's file so that an API client can read or replace the text.
      *
-     * <p>An invalid file is returned only to clients on the admin API's Unix socket. Such a file might not be an
-     * application file at all, and could contain secrets.
+     * <p>A file that does not parse as this application's definition could contain anything, including secrets. It is
+     * therefore returned only to local users who have access to the admin API's Unix socket.
      *
      * @param atSocket whether the client is connected through the Unix socket
      */
@@ -246,9 +247,9 @@ public final class ApplicationChanges implements MembershipEvents {
             }
             ApplicationFile before = valid(present.get(), name);
             ApplicationFile after = before.with(flag, settings);
-            // The allowed-dirs restriction does not apply to application files in the private directory. Moving a file
-            // there could therefore make a forbidden path usable. Allow the move only if this edit replaces all paths
-            // in the old definition.
+            // The edited file may have to move into the state directory, where definitions may serve paths outside
+            // allowed-dirs. Allow that only if this edit replaces every path in the old definition. Otherwise the move
+            // could activate a forbidden path that someone else had written into the file.
             boolean mayMove = before.endpoints(name).stream().noneMatch(one -> keepsPath(one, flag));
             return checked(new Change(
                     name, before, mayMove ? files.directories().privateIfNecessary(after, name) : after, setsTarget));
@@ -260,8 +261,9 @@ public final class ApplicationChanges implements MembershipEvents {
     }
 
     /**
-     * Returns whether any of the endpoint's file system paths would survive an edit. An edit that sets a new target
-     * replaces every path except the php-fpm socket. Other edits keep all paths.
+     * Returns whether the endpoint names a directory or Unix socket that it would still name after the edit. An edit
+     * without a new target keeps all such paths. A new target replaces the directory or socket being served, but not
+     * the php-fpm socket, which is a separate setting.
      */
     private static boolean keepsPath(ApplicationDefinition endpoint, ApplicationFlag flag) {
         return endpoint.local()
@@ -356,8 +358,9 @@ public final class ApplicationChanges implements MembershipEvents {
                 }
             }
             Placement served = ask(Inquiry.Question.SERVING, named);
-            // If the user gave a target, such as a port, discard any target set by "scrimp deploy". This step comes
-            // last because it cannot be rolled back.
+            // A target (such as a port) set by "scrimp deploy" overrides the one in the file. If the user has just
+            // given a new target, discard that override so that the new one takes effect. Do this last, because it
+            // cannot be rolled back.
             List<String> ofDeploy = change.setsTarget()
                     ? deploys.returnToDefinition(named.name()).join()
                     : List.of();
@@ -447,8 +450,9 @@ public final class ApplicationChanges implements MembershipEvents {
     }
 
     private static Application inquired(ApplicationDefinition definition) {
-        // Give the application a dummy address for this inquiry, because the real one may not be known yet (a directory
-        // has no port, and a host name is unresolved). The load balancer checks only for route and port conflicts.
+        // The load balancer checks an inquiry only for conflicts between routes and listening ports, so a dummy
+        // endpoint address will do. The real one may not be known yet, for example if its host name has not been
+        // resolved.
         Application wanted = definition.application();
         return wanted.endpoint() == null && Objects.equals(wanted.listenPort(), wanted.applicationPort())
                 ? wanted
@@ -535,9 +539,9 @@ public final class ApplicationChanges implements MembershipEvents {
             if (canAskAbout(name)) {
                 Placement answer =
                         ask(Inquiry.Question.REMOVING, Application.named(name).closed(0));
-                // 'scrimp remove' has two uses that change no file. The first is to unblock the URL paths of an
-                // application that is already gone. The second is to admit endpoints that were excluded for having
-                // different filters.
+                // In two cases, 'scrimp remove' only lifts a restriction on the load balancers, and no file needs
+                // editing. Either the application is already gone but its URL paths are still blocked, or some
+                // endpoints get no requests because their filters differ from the application's.
                 if (!answer.takesAway().isEmpty() && (definition.isEmpty() || answer.letsIn())) {
                     return Optional.of(new Removal(effects(answer), answer.letsIn(), Optional.empty()));
                 }
@@ -581,8 +585,9 @@ public final class ApplicationChanges implements MembershipEvents {
             }
             Effects effects = effects(ask(Inquiry.Question.REMOVING, definition));
             if (!isServed(definition)) {
-                // This definition is not being served, perhaps because the load balancers have blocked it. 'scrimp
-                // remove' also lifts such blocks, so the user may not intend to delete anything. Ask for confirmation.
+                // Ask for confirmation before deleting a definition that is not being served. 'scrimp remove' is also
+                // the command that unblocks an application's routes, so the user may be trying to get this definition
+                // served rather than to delete it.
                 String warning = "this would delete a definition of " + name + " in " + file.path()
                         + "; that definition is not currently in effect";
                 return new Effects(List.of(warning), List.of(), true).and(effects);
@@ -606,9 +611,9 @@ public final class ApplicationChanges implements MembershipEvents {
     }
 
     /**
-     * Returns whether this process can ask a load balancer about an application. The cluster must have a load balancer.
-     * If this process is a backend, the name must also be valid in an announcement. For example, {@code
-     * blog@blog.example.com} is not valid.
+     * Returns whether this process can ask a load balancer about the named application. Returns false if the cluster
+     * has no load balancer. A load balancer can ask about any name, but a backend only about names that are valid for a
+     * backend's applications, which rules out a name such as {@code blog@blog.example.com}.
      */
     private boolean canAskAbout(String name) {
         return cluster.get()

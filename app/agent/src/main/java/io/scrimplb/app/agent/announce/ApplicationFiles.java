@@ -31,11 +31,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds and saves this process's application files. Thread-safe.
+ * Finds and saves the files that define this process's applications. Thread-safe.
  *
- * <p>A file is either in {@code application-config-dir} or in a private directory under the state directory; see {@link
- * ApplicationDirectories}. This class is also the {@code ApplicationSource} for the private directory. It locks the
- * state directory before reading from there.
+ * <p>A file is either in {@code application-config-dir} or in a subdirectory of the state directory; see {@link
+ * ApplicationDirectories}. As an {@code ApplicationSource}, this class supplies only the applications in the latter,
+ * which it reads after locking the state directory.
  */
 final class ApplicationFiles implements ApplicationSource {
     private static final Logger log = LoggerFactory.getLogger(ApplicationFiles.class);

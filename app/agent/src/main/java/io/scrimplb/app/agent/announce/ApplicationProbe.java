@@ -97,8 +97,9 @@ final class ApplicationProbe implements AutoCloseable {
     }
 
     /**
-     * Returns whether the application's address must be rechecked regularly. An application found at 10.0.0.5 might
-     * restart and listen only on loopback. An application found at 127.0.0.1 is assumed to stay reachable there.
+     * Returns whether to keep checking which address the application listens on. This matters if it was found at a
+     * network address such as 10.0.0.5, because after a restart it might listen only on loopback. If it was found at
+     * 127.0.0.1, we assume that this address will keep working.
      */
     private boolean mayMove(Application application) {
         InetSocketAddress place = places.get(application);
@@ -136,8 +137,8 @@ final class ApplicationProbe implements AutoCloseable {
             return true;
         }
         if (application.endpoint() != null && tried.size() == 1) {
-            // There is only one candidate address, so skip the probe. Probing would be costly, because this code runs
-            // whenever a container starts or stops.
+            // The application has an explicit endpoint, such as a container, with only one possible address. Use it
+            // without probing, or every container would be probed each time any container starts or stops.
             places.put(application, tried.get(0));
             return true;
         }

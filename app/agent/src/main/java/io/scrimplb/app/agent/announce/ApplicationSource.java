@@ -17,8 +17,9 @@ public interface ApplicationSource extends AutoCloseable {
      * <p>An application that is missing from the list counts as deliberately removed. After a read error, a source must
      * therefore repeat its previous list and add a problem.
      *
-     * @param applications the definitions. An invalid one is represented by a {@linkplain ApplicationDefinition#closed
-     *     placeholder}, which keeps its requests from reaching another application
+     * @param applications the definitions. An invalid definition is listed as a {@linkplain
+     *     ApplicationDefinition#closed placeholder}. If it were omitted, requests meant for it could match another
+     *     application's routes
      */
     record Contents(List<ApplicationDefinition> applications, List<Problem> problems) {
         public static final Contents EMPTY = new Contents(List.of(), List.of());

@@ -18,9 +18,9 @@ import java.util.Set;
 import java.util.function.Supplier;
 
 /**
- * Manages the tunnels through which load balancers reach the applications of this process. The tunnel code is not
- * loaded if {@code tunnel} is off. A load balancer opens tunnels only if it has applications and the cluster has other
- * load balancers. Thread-safe.
+ * Manages the tunnels that this process opens to load balancers, so that they can reach its applications. If this
+ * process is itself a load balancer, it needs tunnels only when it hosts applications and has peers. The tunnel code is
+ * not loaded if {@code tunnel} is off. Thread-safe.
  */
 public final class ApplicationTunnels implements Feature, MembershipEvents {
     private final Role role;
@@ -50,8 +50,8 @@ public final class ApplicationTunnels implements Feature, MembershipEvents {
         context.addListener(this);
         context.addProblems(() -> tunnels.isEmpty() ? List.of() : applications.problems());
         context.addProblems(() -> tunnels.isEmpty() ? List.of() : tunnels.get().problems());
-        // A backend that uses tunnels is not ready until one is open. This includes "auto" mode, which starts out using
-        // the tunnel.
+        // Unless tunnels are off, a backend is not ready until one is open. Even in "auto" mode, where load balancers
+        // may later connect directly, the first requests come through a tunnel.
         context.addReadinessCheck(() -> role == Role.BACKEND && mode != TunnelMode.OFF && count() == 0
                 ? List.of("no tunnel is open")
                 : List.of());
@@ -104,7 +104,10 @@ public final class ApplicationTunnels implements Feature, MembershipEvents {
                 own -> own.viewChanged(wanted ? now : new ClusterView(now.self(), List.of(now.self()), Set.of())));
     }
 
-    /** Returns the outbound tunnels, or empty if this process does not need any. */
+    /**
+     * Returns the tunnels that this process opens to load balancers in order to receive their requests. Returns empty
+     * if it has not needed tunnels so far.
+     */
     public Optional<OutboundTunnels> own() {
         return tunnels;
     }
@@ -118,8 +121,8 @@ public final class ApplicationTunnels implements Feature, MembershipEvents {
     }
 
     /**
-     * Stops accepting new requests through the tunnels, and waits up to {@code limit} for those in flight. A very short
-     * limit is raised to a few seconds.
+     * Stops accepting new requests through the tunnels, and waits for those in flight. The timeout is {@code limit} or
+     * a few seconds, whichever is longer.
      *
      * @return whether all requests finished in time
      */

@@ -69,8 +69,8 @@ record ContainerService(ContainerWatcher watcher, String application) implements
     private CompletableFuture<Void> change(
             List<String> ids, String verb, Function<String, CompletableFuture<?>> request) {
         return CompletableFuture.allOf(ids.stream().map(request).toArray(CompletableFuture<?>[]::new))
-                // Read the containers' new state right away. The container engine's change event may come late, and
-                // client requests are waiting.
+                // Inspect the containers now instead of waiting for the engine's change event, which can be slow to
+                // arrive. Client requests may be queued until we notice that a container has started.
                 .whenComplete((done, failure) -> watcher.refresh(ids))
                 .exceptionallyCompose(failure -> CompletableFuture.failedFuture(
                         new IOException("the container engine failed to " + verb + " its container ("

@@ -43,8 +43,9 @@ record DeployHost(
     }
 
     /**
-     * Returns the service used to stop and start an application. For a containerized application, any configured
-     * systemd unit is ignored. Such an application may control only its own containers.
+     * Returns the means of stopping and starting an application: its containers if it has any, and otherwise its
+     * configured systemd unit. Containers come first so that a containerized application cannot control a unit on the
+     * host by naming it in its settings.
      */
     @Override
     public Optional<Service> of(String application, SleepConfig sleep) {
@@ -70,8 +71,8 @@ record DeployHost(
                 .map(Map.Entry::getKey)
                 .collect(Collectors.toSet());
         announcer.checks().hold(held);
-        // Suppress the "missing Unix socket" problem for applications that were stopped on purpose. Keep it for
-        // applications that failed to start, since it may explain the failure.
+        // An application that was stopped on purpose has no Unix socket, so do not report that as a problem. Do report
+        // it if the application failed to start, since the missing socket may explain the failure.
         local.hold(held.stream().filter(name -> !failedToStart.contains(name)).collect(Collectors.toSet()));
         ConditionReports conditions = announcer.drains().reports();
         // An application that has just started may still be listed as failing. Refresh the list before telling the load

@@ -21,9 +21,9 @@ import java.util.stream.Collectors;
 /**
  * Provides the applications defined in a directory such as {@code application-config-dir}. Thread-safe.
  *
- * <p>When a definition disappears, the application is kept for a short grace period, in case its file is being
- * rewritten or renamed. If any file becomes invalid during that period, the application is kept until the file is
- * fixed. The invalid file might contain the missing definition.
+ * <p>When a definition disappears, the application is kept for a short grace period, in case the definition is just
+ * being moved or rewritten. If some file becomes invalid during that period, the definition may now be in that file, so
+ * the application is kept until the file is fixed.
  */
 final class DirectoryApplications implements ApplicationSource {
     /**
@@ -32,7 +32,7 @@ final class DirectoryApplications implements ApplicationSource {
      */
     static final Duration GRACE = Duration.ofMillis(800);
 
-    /** When a file becomes invalid, a problem is reported for each application in it, up to this limit. */
+    /** Maximum number of applications for which a separate problem is reported when their file becomes invalid. */
     private static final int MAX_OUTDATED = 5;
 
     /** An application that has disappeared from the directory. */
@@ -91,8 +91,9 @@ final class DirectoryApplications implements ApplicationSource {
     }
 
     /**
-     * Rescans the directory at once. Call this after editing an application's file. If the edit removed the
-     * application, the removal takes effect without the usual grace period.
+     * Rescans the directory at once. Call this after editing an application's file. An application that disappears from
+     * the directory is normally kept for a grace period, but if the given application is gone, it is removed
+     * immediately.
      */
     void changed(String application) {
         watcher.ifPresent(ApplicationDirectoryWatcher::scanNow);

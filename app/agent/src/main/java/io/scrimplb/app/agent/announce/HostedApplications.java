@@ -68,15 +68,17 @@ public final class HostedApplications {
         this.addresses = new ApplicationAddresses(role, advertised, admin);
         this.tunnels =
                 new ApplicationTunnels(role, tunnel, () -> audience.membership().orElseThrow(), addresses, metrics);
-        // Directories and Unix sockets need a listening port only if load balancers may connect without a tunnel.
+        // Load balancers reach this process's directories and Unix sockets either through a tunnel or directly over
+        // TCP. Open a port for them only if the tunnel mode allows direct connections.
         boolean listens = role == Role.BACKEND ? tunnel != TunnelMode.ON : tunnel == TunnelMode.OFF;
         this.local = new LocalApplications(listens ? Optional.of(this::admits) : Optional.empty(), state, directories);
         addresses.setLocalEndpoints(local);
 
         List<ApplicationSource> sources = new ArrayList<>();
         this.configured = new ConfiguredApplications(loaded);
-        // An application file can override an --app flag. Load the files before the flags, so that an overridden flag
-        // does not take effect even briefly.
+        // An application file can override the definition given by an --app flag. Sources take effect as they are
+        // loaded, so load the files first. Otherwise the flag's definition would be in force until the file had been
+        // read.
         Optional<DirectoryApplications> directory = loaded.applicationDirectory()
                 .map(path -> new DirectoryApplications(path, files, Worker.named("removed-files")));
         directory.ifPresent(sources::add);
@@ -176,8 +178,9 @@ public final class HostedApplications {
     }
 
     /**
-     * Returns whether to accept a connection to the port of a directory or Unix socket. Only load balancers may connect,
-     * because anyone else would bypass the application's access filters.
+     * Returns whether to accept a connection to one of the TCP ports through which this process exposes its directories
+     * and Unix sockets. Only load balancers may connect. They enforce the application's access filters, so a direct
+     * connection from anyone else would bypass those filters.
      */
     private boolean admits(InetSocketAddress from, InetSocketAddress to) {
         followBalancers();

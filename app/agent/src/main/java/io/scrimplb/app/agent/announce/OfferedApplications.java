@@ -98,8 +98,9 @@ final class OfferedApplications {
     }
 
     /**
-     * Returns one placeholder for each invalid or conflicting definition, to be announced along with {@link #current}.
-     * Load balancers block a placeholder's routes; see {@link Application#closed}.
+     * Returns placeholders for the applications that cannot be served because their definitions are invalid or
+     * conflicting. Announcing these along with {@link #current} tells load balancers to block those applications'
+     * routes; see {@link Application#closed}.
      */
     synchronized List<Application> closed() {
         return closed;
@@ -118,7 +119,8 @@ final class OfferedApplications {
     /**
      * Sets the runtime overrides for the application definitions. For example, a deployment may override the port.
      *
-     * @return whether the announcement or any unannounced endpoint has changed
+     * @return true if this changed what is announced to load balancers, or changed an endpoint that is currently left
+     *     out of the announcement
      */
     synchronized boolean use(Overlay next) {
         if (next.equals(overlay)) {
@@ -151,16 +153,17 @@ final class OfferedApplications {
     }
 
     /**
-     * Returns all endpoints, whether announced or not. After a deploy, for example, the old endpoint is no longer
-     * announced but may still be finishing requests.
+     * Returns all endpoints on this backend, including those that it does not currently announce to load balancers. For
+     * example, an endpoint that a deploy has replaced is no longer announced but may still be finishing requests.
      */
     Collection<Application> reachable() {
         return endpoints.values();
     }
 
     /**
-     * Returns an endpoint with its actual IP address and port. The definition itself may give only a host name or a
-     * directory. Works for unannounced endpoints too.
+     * Looks up the IP address and port at which a defined endpoint is reached, whether or not it is currently
+     * announced. The definition may not contain them: a host name is first resolved, and a directory is assigned a
+     * local port.
      */
     Optional<Application> resolved(ApplicationDefinition endpoint) {
         return Optional.ofNullable(endpoints.get(place(endpoint)));
@@ -219,16 +222,18 @@ final class OfferedApplications {
                     continue;
                 }
                 if (name.equals(DockerConfig.NAME) && unreadable.containsKey(application.name())) {
-                    // An invalid application file still reserves the application's name. Otherwise, a typo would let a
-                    // container take over the name.
+                    // An application file takes precedence over a container that uses the same application name. Keep
+                    // it that way even if the file is invalid, or a typo in the file would hand the name to the
+                    // container.
                     origins.putIfAbsent(application.name(), unreadable.get(application.name()));
                 }
                 String first = origins.computeIfAbsent(application.name(), unused -> name);
                 if (first.equals(name)) {
                     all.add(application);
                 } else if (first.equals(Subject.APPLICATION_FILE) && isFlag.test(application.name()) && isFirst(name)) {
-                    // A file overrides this --app flag. Warn, because deleting the file would not remove the
-                    // application. The flag would keep serving it, without the file's protective filters.
+                    // Both a file and an --app flag define this application, and the file wins. Warn, because a user
+                    // might delete the file to remove the application. The flag's definition would then take over,
+                    // without the file's access restrictions.
                     found.add(AgentProblem.APPLICATION_FLAG_OVERRIDDEN.of(application.name()));
                 } else {
                     skipped.add(application);
@@ -323,8 +328,9 @@ final class OfferedApplications {
     }
 
     /**
-     * Resolves the endpoint's host name to an IP address. If there is no usable address, returns the application with
-     * its routes but without the endpoint.
+     * Returns the application with its endpoint's host name replaced by an IP address. If the name cannot be resolved,
+     * or resolves to a forbidden address, reports a problem. The result then keeps its routes but has no address or
+     * port to connect to.
      */
     private Application resolved(Application application, Consumer<Problem> problem) {
         NamedEndpoint endpoint = application.endpoint();

@@ -78,8 +78,9 @@ final class OwnProblems implements Feature, MembershipEvents {
         if (role == Role.BACKEND) {
             context.addProblems(() -> silent);
         }
-        // A backend reports all of its problems to the load balancers. A load balancer reports only problems with the
-        // directories and Unix sockets that it serves.
+        // Choose which problems this process sends to the cluster's load balancers. If it is a backend, it sends all of
+        // them. If it is itself a load balancer, it sends only the problems with the directories and Unix sockets that
+        // it serves.
         context.addCheck(() -> check(role == Role.BACKEND ? context::problems : local::problems));
     }
 
@@ -142,10 +143,11 @@ final class OwnProblems implements Feature, MembershipEvents {
     }
 
     /**
-     * Returns the addresses on which the application is expected to listen.
+     * Returns the addresses to check in order to find out whether the application is listening.
      *
-     * <p>Behind NAT, these may all be gateway addresses that cannot be checked from here. In that case, the wildcard
-     * address is added, which matches any local socket on the application's port.
+     * <p>If the application runs on this machine but none of its addresses is local, they probably belong to a NAT
+     * gateway and may not be reachable from here. The wildcard address is then added, so that any local socket on the
+     * application's port passes the check.
      */
     private PortWatch.Place placesOf(Application application) {
         List<InetSocketAddress> all = new ArrayList<>(addresses.of(application));

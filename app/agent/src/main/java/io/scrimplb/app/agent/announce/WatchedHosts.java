@@ -60,8 +60,8 @@ final class WatchedHosts implements AutoCloseable {
     }
 
     /**
-     * Resolves a host name again. The stored address changes only if a successful lookup no longer lists that address.
-     * IPv4 is preferred for the new address.
+     * Resolves a host name again. The stored address is kept if it is still among the results, or if the lookup fails.
+     * Otherwise it is replaced with one of the results, preferably an IPv4 address.
      */
     private void lookUp(String host) {
         boolean news;

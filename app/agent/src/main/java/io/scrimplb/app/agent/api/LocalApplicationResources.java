@@ -60,9 +60,9 @@ public final class LocalApplicationResources {
     public record Listing(List<Listed> applications) {}
 
     /**
-     * The file that defines an application.
+     * The file that defines an application. The same file may also define other applications.
      *
-     * @param keys the settings of this application only; absent if the file is invalid
+     * @param keys the parsed settings of the named application; empty if the file is invalid
      */
     public record Definition(String name, String definedIn, String text, Optional<JsonNode> keys, String revision) {}
 
@@ -94,12 +94,13 @@ public final class LocalApplicationResources {
             String definedIn) {}
 
     /**
-     * The response to a removal request.
+     * The response to {@code scrimp remove}.
      *
-     * <p>Load balancers block an endpoint if its filters differ from the application's filters. A removal request can
-     * also be used to lift that block.
+     * <p>The command normally deletes an application's definition, but it has a second use. Load balancers exclude
+     * endpoints that declare different filters from those in force for the application, and the operator runs the same
+     * command to admit them.
      *
-     * @param letIn true if the request lifted such a block and deleted nothing
+     * @param letIn true if the command admitted such endpoints instead of deleting the definition
      */
     public record Removed(
             String message, boolean letIn, @JsonUnwrapped Confirmation.Report effects, List<String> notes) {}

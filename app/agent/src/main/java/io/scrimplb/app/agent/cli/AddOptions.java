@@ -175,8 +175,9 @@ final class AddOptions {
     }
 
     /**
-     * Returns the index at which to insert a new filter, following {@code FILTER_ORDER}. For example, {@code auth}
-     * always goes after every {@code allow}, and if possible before {@code headers}.
+     * Returns the index at which to insert a new filter, following {@code FILTER_ORDER}. If the existing filters are
+     * out of order, the new filter still goes after all filters that should precede it. For example, {@code auth} goes
+     * after every {@code allow}.
      */
     private static int position(ArrayNode filters, String kind) {
         int rank = FILTER_ORDER.indexOf(kind);
@@ -215,7 +216,8 @@ final class AddOptions {
             files.put("php", "unix:" + phpSocket());
         }
         if (php.getAsBoolean() && !files.has("no-scripts-in")) {
-            // WordPress and many other applications store their visitors' files in directories with this name.
+            // Do not run scripts that visitors have uploaded. WordPress and many other applications store such files in
+            // directories named "uploads".
             files.putArray("no-scripts-in").add("uploads");
         }
         return files;

@@ -40,8 +40,8 @@ import picocli.CommandLine.Model.PositionalParamSpec;
  */
 public record ApplicationCommands(CommandContext context) {
     /**
-     * How long the CLI waits for the server process. Handling a command can take two queries to a load balancer, plus a
-     * file write.
+     * How long the CLI waits for the running Scrimp process to respond. The timeout is generous, because that process
+     * may itself have to query a load balancer twice and write a file.
      */
     private static final Duration ANSWER = Duration.ofSeconds(40);
 
@@ -325,7 +325,7 @@ public record ApplicationCommands(CommandContext context) {
         return search(context, flags);
     }
 
-    /** Finds the processes of this machine, and fails if there is none. */
+    /** Finds the Scrimp load balancers and backends running on this machine, and fails if there are none. */
     static ProcessSearch search(CommandContext context, ConfigFlags flags) throws ConfigException {
         ProcessSearch search = ProcessSearch.of(context.locate(flags));
         if (search.all().isEmpty()) {

@@ -127,8 +127,10 @@ public record DefinitionCommands(CommandContext context) {
     }
 
     /**
-     * Merges two descriptions of an application. The file and the configured targets come from the local process. The
-     * routes come from the load balancer, which also knows about definitions on other machines.
+     * Merges the load balancer's description of an application with that of the local process. The load balancer's
+     * routes are preferred. If the application is defined in only one place, everything else comes from the local
+     * process. If it is defined in several, all places are listed and the targets come from the load balancer, which
+     * sees them all.
      */
     private static Definition combine(Definition ofBalancer, Definition here) {
         if (ofBalancer.definedIn().size() <= 1) {

@@ -25,8 +25,8 @@ final class DeploySession {
     private static final long POLL_MILLIS = 40;
 
     /**
-     * How long the CLI keeps polling an unresponsive server. Waiting longer is pointless, because the server abandons a
-     * deploy when polls stop arriving.
+     * How long the CLI keeps trying when its polls get no answer. The server abandons a deploy if no polls reach it for
+     * a while, so after a longer outage there would be nothing left to wait for.
      */
     private static final Duration SILENCE = Duration.ofSeconds(15);
 
@@ -56,9 +56,10 @@ final class DeploySession {
     }
 
     /**
-     * Tracks the deploy until it finishes.
+     * Tracks the deploy until it finishes. A deploy either restarts the application in place or switches it to another
+     * target, such as a new port.
      *
-     * @param command the restart command, or empty if the application moves to another target
+     * @param command the command that restarts the application; empty when switching targets
      * @return the exit code
      */
     int follow(List<String> command) throws InterruptedException {
@@ -80,7 +81,10 @@ final class DeploySession {
         }
     }
 
-    /** Polls until the deploy has finished or is ready for the restart command to run. */
+    /**
+     * Polls the deploy's status and prints its progress. Returns when the deploy has either ended or paused to let this
+     * session run the user's restart command.
+     */
     private void awaitChange(String signal) throws InterruptedException {
         while (true) {
             renew(signal);
@@ -119,8 +123,8 @@ final class DeploySession {
         if (running.exitValue() != ExitCode.OK) {
             context.err().println("scrimp: " + command.get(0) + " exited with " + running.exitValue());
         } else if (is(DeployStatus.State.WORKING)) {
-            // This CLI missed too many polls, for example after Ctrl-Z, so the server went on without waiting for the
-            // restart command. Wait for the deploy's result.
+            // The server waits for the restart command only as long as this CLI keeps polling. The polls were
+            // interrupted, for example by Ctrl-Z, so the server has already continued the deploy. Wait for its result.
             awaitChange("alive");
         }
         return running.exitValue();

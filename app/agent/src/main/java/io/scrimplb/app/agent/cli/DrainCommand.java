@@ -157,8 +157,8 @@ public record DrainCommand(CommandContext context) {
                         .isPresent()) {
             return Optional.empty();
         }
-        // The application was not found. Ask the backend anyway, because the backend's error message lists the valid
-        // names.
+        // No process has the application. Return the backend anyway: it will reject the command with an error that
+        // lists the valid application names.
         return Optional.of(backend.orElseThrow(() -> noBackend(backends.places())));
     }
 

@@ -47,7 +47,8 @@ final class OperatorDrain {
     /**
      * An endpoint as reported by the admin API.
      *
-     * @param loadBalancers the load balancers that report this state; present only if other load balancers disagree
+     * @param loadBalancers empty if all load balancers agree on the endpoint's state; otherwise, the ones that report
+     *     {@code state}
      */
     private record Endpoint(
             String address,
@@ -151,7 +152,8 @@ final class OperatorDrain {
 
     private JsonNode applyToAll(boolean undo) {
         if (undo) {
-            // Also undo any drains of individual applications or backend processes on the target machine.
+            // Applications and backend processes on the machine may have been drained individually. Undo those drains
+            // too, so that the whole machine returns to service.
             for (Application each : applications().applications()) {
                 String name = each.name();
                 if (isDrained(each)) {
@@ -231,8 +233,9 @@ final class OperatorDrain {
             int inFlight = endpoints.stream().mapToInt(Endpoint::inFlight).sum() - streams;
             boolean known = answer.unanswered().isEmpty();
             boolean applied = endpoints.stream().allMatch(Endpoint::isOutOfServiceEverywhere);
-            // Check for unreachable load balancers last. If we checked first, a load balancer could drop out just
-            // before the requests were counted, and its requests would be missed.
+            // The counts above omit load balancers that have dropped out of the cluster, which may still be sending
+            // requests. Look for those only after counting, so that one that drops out between the two steps is not
+            // missed.
             List<String> unreachable = ProcessApi.bind(
                             loadBalancer.get("/api/v1/config?kind=defaults").path("load-balancers"),
                             ConfigResources.LoadBalancers.class)

@@ -125,8 +125,8 @@ public record VersionCommands(CommandContext context) {
         if (!canary.isEmpty()) {
             meant = canary;
         } else if (action == RolloutAction.ROLL_BACK) {
-            // Default to the newest version in service. There is no default while another version awaits promotion,
-            // because a rollback could activate that version by accident.
+            // By default, roll back the newest version in service. If another version awaits promotion, make the user
+            // name the version instead, because the rollback could activate the waiting version by accident.
             meant = waiting.isEmpty() ? newest : List.of();
         } else {
             meant = waiting.isEmpty() && serving.size() > 1 ? newest : waiting;

@@ -86,8 +86,9 @@ public final class DockerSchema implements ConfigSection {
     }
 
     /**
-     * Converts {@code --docker} and {@code --no-docker} to settings. A flag value, as in {@code --docker=traefik}, also
-     * overrides the {@code labels} setting.
+     * Converts the {@code --docker} and {@code --no-docker} flags to the {@code enabled} setting. The first flag may
+     * also name the kinds of container labels to read, as in {@code --docker=traefik}. That value becomes the {@code
+     * labels} setting.
      */
     @Override
     public Optional<Mapping> fromFlags(Overrides flags) {

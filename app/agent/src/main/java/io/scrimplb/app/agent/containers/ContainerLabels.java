@@ -27,9 +27,11 @@ import org.jspecify.annotations.Nullable;
  *
  * @param applications the defined applications; empty if there are any problems
  * @param problems the reasons why the container cannot be served
- * @param closed placeholder applications that block the container's routes if there are problems
+ * @param closed placeholders to announce if the container cannot be served. They block its routes, so that its requests
+ *     do not go to another application
  * @param service "project/service" for a Compose container, otherwise the container's name
- * @param joins whether to group this container with others by route rather than by name
+ * @param joins whether this container forms one application with other containers that have the same routes, regardless
+ *     of their names
  */
 record ContainerLabels(
         List<Labelled> applications,
@@ -85,7 +87,8 @@ record ContainerLabels(
             }
         });
         String enable = own.remove("enable");
-        // Ignore one-off containers, because 'compose run' copies the service's labels to them.
+        // Ignore disabled containers, and the one-off containers that 'compose run' creates to run a command. These
+        // inherit the service's labels, and would otherwise be mistaken for instances of the service.
         if ("false".equalsIgnoreCase(enable)
                 || "true".equalsIgnoreCase(container.labels().get(COMPOSE + "oneoff"))) {
             return NONE;
@@ -125,8 +128,9 @@ record ContainerLabels(
             }
             closed.add(UnreadableDefinitions.inLabels(labels, fitting(labels.getOrDefault(NAME, ""), MAX_NAME_CHARS)));
         });
-        // Without a scrimp.name label, containers that have the same routes form one application. Compose containers
-        // are grouped by service instead, unless they use nginx-proxy's VIRTUAL_HOST.
+        // Decide whether this container forms one application with other containers that have the same routes. It does
+        // not if a scrimp.name label names its application. Nor does it if it belongs to a Compose service, which is an
+        // application of its own, unless its routes come from nginx-proxy's VIRTUAL_HOST variable.
         boolean joins = !own.containsKey(NAME)
                 && ((translated && virtualHost) || !container.labels().containsKey(COMPOSE + "service"));
         return new ContainerLabels(
@@ -177,8 +181,8 @@ record ContainerLabels(
         if (!has(labels, PORT)) {
             labels.put("port", exposed.stream().findFirst().orElse(1).toString());
         }
-        // Turn off "always-reuse" by default. Containers stop without warning, so a pooled connection may close under a
-        // request that cannot be retried.
+        // With "always-reuse", pooled connections are used even for requests that cannot be retried. Containers stop
+        // without warning, which closes those connections and would fail such a request, so turn it off by default.
         if (labels.getOrDefault("protocol", "http").equalsIgnoreCase("http")) {
             labels.putIfAbsent("always-reuse", "false");
         }

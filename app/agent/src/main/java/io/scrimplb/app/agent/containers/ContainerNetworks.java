@@ -44,7 +44,10 @@ record ContainerNetworks(Map<InetAddress, AddressRange> interfaces, boolean isol
             @Nullable AddressRange network,
             boolean forwarded) {}
 
-    /** Returns the current local interface addresses. The engine adds an address for each network that it creates. */
+    /**
+     * Returns the address and network of each local interface. The result changes over time, because the container
+     * engine adds an address for each network that it creates.
+     */
     static Map<InetAddress, AddressRange> readInterfaces() {
         Map<InetAddress, AddressRange> found = new LinkedHashMap<>();
         try {
@@ -64,15 +67,16 @@ record ContainerNetworks(Map<InetAddress, AddressRange> interfaces, boolean isol
     /**
      * Returns the candidate addresses for a container's port, best first.
      *
-     * <p>The container's own address comes before a port published on the host. A published port accepts connections
-     * even when the container is not listening, which hides failures.
+     * <p>The container's own address is preferred to a port published on the host. On a published port, the container
+     * engine accepts connections even if nothing in the container is listening, which hides failures.
      *
-     * @param all all containers of the engine
+     * @param all all containers known to the container engine
      */
     List<Way> to(Container container, int port, boolean udp, Collection<Container> all) {
         Container.Networking networking = networking(container, all);
         Optional<Container.Network> inside = ownNetwork(all);
-        // If this process runs in a container, it reaches the host's ports through the gateway.
+        // If this process itself runs in a container, the host's ports are not on localhost. They are at the gateway
+        // address of the container's network.
         Optional<Way> gateway = inside.flatMap(Container.Network::gateway).flatMap(host -> onLink(host, port));
         if (networking.mode().equals("host")) {
             return inside.isPresent()
@@ -106,8 +110,9 @@ record ContainerNetworks(Map<InetAddress, AddressRange> interfaces, boolean isol
                 ways.add(new Way(new InetSocketAddress(loopback, bound.getPort()), !tunnels, null, true));
             }
         }
-        // Without a tunnel, prefer addresses that other machines can reach. Use loopback and container-network
-        // addresses only as a last resort.
+        // Without a tunnel through this process, load balancers connect to the container directly, possibly from other
+        // machines. Loopback and container-network addresses would not work from there, so use them only as a last
+        // resort.
         List<Way> everywhere = ways.stream()
                 .filter(way -> way.plain()
                         || (way.network() == null && !way.address().getAddress().isLoopbackAddress()))

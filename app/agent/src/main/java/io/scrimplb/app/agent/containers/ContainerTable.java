@@ -70,8 +70,8 @@ final class ContainerTable {
     /**
      * The applications and problems to announce.
      *
-     * @param containers the IDs of the containers to stop when an application goes to sleep, by application. If only
-     *     some containers have the {@code sleep-after} label, only those are listed
+     * @param containers maps each application to the IDs of the containers to stop when it is put to sleep for being
+     *     idle. These are its containers with a {@code sleep-after} label, or all its containers if none has that label
      */
     record Result(
             List<ApplicationDefinition> applications, List<Problem> problems, Map<String, List<String>> containers) {
@@ -139,23 +139,29 @@ final class ContainerTable {
         private boolean joins;
 
         /**
-         * The Compose service or standalone container that owns this application. The first to use the application's
-         * name normally becomes the owner. Null until a validly labelled container appears.
+         * The Compose service or standalone container whose labels define this application. If several use the same
+         * application name, this is normally the one that was seen first. Null until a container with valid labels
+         * appears.
          */
         private @Nullable String owner;
 
-        /** When a container of {@code owner} was last seen, whether running or stopped. */
+        /**
+         * The last time that any container, running or stopped, was seen for the service that owns this application.
+         */
         private Instant ownerSeen = Instant.EPOCH;
 
         /** Creation time of the container that supplied the {@code latest} labels. */
         private Instant ownerCreated = Instant.EPOCH;
 
-        /** When the application's owner last had a ready container. Initially, when the application was discovered. */
+        /**
+         * The last time that {@code owner} had a container ready for requests. If it never had one, the time at which
+         * the application was discovered.
+         */
         private Instant ownerReady;
 
         /**
-         * The container that most recently served this application in place of its owner, or null if there has been
-         * none.
+         * While the service that owns this application is not ready, a container of another service may take its
+         * requests. This is the last container to have done so, or null if none has.
          */
         private @Nullable Candidate standIn;
 
@@ -173,14 +179,14 @@ final class ContainerTable {
         }
 
         /**
-         * Returns whether another container may take over this application. This keeps a forgotten old container from
-         * exposing a protected application. Any one of these conditions is enough:
+         * Returns whether the container {@code other} may take over this application. If the application has no access
+         * filters, any container may. If it has some, a forgotten old container must not be able to expose it, so
+         * {@code other} must meet one of these conditions:
          *
          * <ul>
-         * <li>The current container has no access filters.
-         * <li>The candidate was created after the current container stopped being ready.
-         * <li>The candidate covers all current routes and has the same filters.
-         * <li>The candidate covers all current routes, is newer, and has at least one access filter.
+         * <li>It was created after the current container stopped being ready, which suggests a deliberate replacement.
+         * <li>It covers all current routes and has the same filters.
+         * <li>It covers all current routes, is newer than the current container, and has at least one access filter.
          * </ul>
          */
         boolean mayBeReplacedBy(Candidate other) {
@@ -197,8 +203,9 @@ final class ContainerTable {
         }
 
         /**
-         * Checks whether the stand-in container has newer access filters than the original container. If so, the
-         * stand-in must keep serving, because load balancers now reject the original as outdated.
+         * Checks whether the container that is standing in for the application's owner is newer than the owner and has
+         * different access filters. If so, it must keep serving even after the owner recovers. Load balancers that have
+         * seen the newer filters reject the owner's as outdated.
          *
          * @return the stand-in's service name if its filters are newer, or empty otherwise
          */
@@ -476,8 +483,9 @@ final class ContainerTable {
     }
 
     /**
-     * Guesses which container was standing in for the application's owner before this process started. Among the other
-     * ready containers, it picks the newest that was already running when the owner started.
+     * Guesses which container was serving the application in place of its owning service before this process started.
+     * Considers the ready containers of other services that started before the owner's newest container, and returns
+     * the newest of them.
      */
     private static Optional<Candidate> earlierStandIn(Known known) {
         return newestOf(known.owner, known)
@@ -494,8 +502,9 @@ final class ContainerTable {
     /**
      * Returns the Compose service or standalone container that should get the application's requests.
      *
-     * <p>This is normally the application's owner. If the owner is not ready, another service with the same routes may
-     * stand in, except for applications that sleep when idle.
+     * <p>This is normally the one that owns the application. If the owner is not ready, another service with the same
+     * routes may stand in. An application that sleeps when idle gets no stand-in, because its owner may have been
+     * stopped on purpose.
      *
      * <p>The owner takes over again when it recovers, unless the stand-in has {@linkplain Known#newerProtection newer
      * access filters}.
@@ -539,8 +548,9 @@ final class ContainerTable {
     }
 
     /**
-     * Returns the name of a container's application. Standalone containers are matched to existing applications by
-     * their routes. This lets {@code blog-2} replace {@code blog-1} despite the different name.
+     * Returns the name of the application that a container belongs to. This is normally the name in {@code config}.
+     * However, a standalone container joins an existing application of standalone containers if their routes are the
+     * same. This lets a container named {@code blog-2} replace one named {@code blog-1}.
      */
     private String nameFor(Entry entry, ApplicationDefinition config) {
         return applications.entrySet().stream()
@@ -553,7 +563,8 @@ final class ContainerTable {
     }
 
     /**
-     * Handles a container with an invalid label. Its application is blocked rather than removed.
+     * Handles a container with an invalid label. Simply dropping its routes could send their requests to an unrelated
+     * application, so the routes are kept but blocked.
      *
      * @return a definition with the routes that the load balancers must block
      */
@@ -567,10 +578,11 @@ final class ContainerTable {
     }
 
     /**
-     * Makes a stopped application give up any routes that another application is now serving.
+     * Returns a copy of a stopped application without the routes that a running application now serves. A stopped
+     * application normally keeps its routes, but must not block a replacement.
      *
      * @param idle an application that has no ready container
-     * @return the application with its remaining routes, or empty if none remain
+     * @return the copy, or empty if it would have no routes left
      */
     private Optional<ApplicationDefinition> unclaimed(ApplicationDefinition idle) {
         Application left = idle.application();
@@ -608,8 +620,9 @@ final class ContainerTable {
     }
 
     /**
-     * Creates an endpoint with the container's creation time. Load balancers use this time to keep an old container
-     * from overriding a newer container's access filters.
+     * Creates an endpoint that carries its container's creation time. Containers of the same application may declare
+     * different access filters. Load balancers compare the creation times so that an older container cannot override a
+     * newer one.
      */
     private static NamedEndpoint endpoint(String name, Instant created) {
         return NamedEndpoint.of(ContainerLabels.fitting(name, NamedEndpoint.MAX_NAME_CHARS), null)

@@ -244,8 +244,9 @@ public final class ContainerWatcher implements AutoCloseable {
     }
 
     /**
-     * Fetches the engine's system information and then lists its containers. The containers are listed even if the
-     * first request fails, because a proxy in front of the engine's socket may forbid {@code /info}.
+     * Queries {@code /info} to learn whether the container engine is rootless or is Docker Desktop, and then lists its
+     * containers. A failure of {@code /info} is ignored, because the engine's API may be behind a proxy that allows
+     * only certain requests.
      */
     private void describeEngine(boolean isPodman) {
         podman = isPodman;
@@ -313,8 +314,8 @@ public final class ContainerWatcher implements AutoCloseable {
         }
         running.keySet().stream().filter(ID.asMatchPredicate()).forEach(toInspect::add);
         if (!listed && !surveyed) {
-            // After a timeout, publish the containers inspected so far, so that one slow inspection cannot hold up all
-            // applications.
+            // Results are normally published only after all containers have been inspected. Limit that wait, so that
+            // one slow inspection cannot hold up all applications.
             worker.after(FIRST_RESULT, () -> {
                 surveyed = true;
                 update();
@@ -454,8 +455,9 @@ public final class ContainerWatcher implements AutoCloseable {
     }
 
     /**
-     * Returns the first UDP address that the kernel's socket table does not show as closed. Published ports always
-     * qualify, because Docker and Podman can forward them without a socket.
+     * Returns the first address at which the container may be listening for UDP. An address is ruled out if the
+     * kernel's socket table shows that its port is closed. That test is skipped for ports published on the host,
+     * because Docker and Podman can forward them without opening a socket.
      */
     private static CompletableFuture<Optional<Way>> firstNotClosed(List<Way> ways) {
         return CompletableFuture.completedFuture(ways.stream()
@@ -466,10 +468,10 @@ public final class ContainerWatcher implements AutoCloseable {
     /**
      * Probes the addresses in order and returns the first that accepts a connection.
      *
-     * <p>If a direct connection to the container is refused, the application is not listening yet. The published ports
-     * are then not tried.
+     * <p>Ports published on the host are a fallback for when the container's own address is unreachable. They are
+     * skipped if the container has refused a connection, because that shows it is reachable and just not listening yet.
      *
-     * @param reachable whether a direct connection has already been refused
+     * @param reachable whether the container has already refused a connection to its own address
      */
     private CompletableFuture<Optional<Way>> firstOpen(List<Way> ways, boolean reachable) {
         if (ways.isEmpty() || (reachable && ways.get(0).forwarded())) {

@@ -14,10 +14,10 @@ import java.util.function.Predicate;
 import java.util.regex.Pattern;
 
 /**
- * Reads a container's labels and environment variables, ignoring any that come from the image. Otherwise, whoever
- * published the image could claim application names and domains.
+ * Reads a container's labels and environment variables, ignoring those inherited from its image except for a few
+ * harmless settings. Trusting them would let whoever published the image claim application names and domains.
  *
- * <p>A label is assumed to come from the image if both its name and its value match.
+ * <p>A label counts as inherited if the image has a label with the same name and value.
  */
 final class InheritedLabels {
     /**
@@ -31,8 +31,9 @@ final class InheritedLabels {
             .asMatchPredicate();
 
     /**
-     * Matches the labels to parse when checking whether an image defines access filters. Labels that would interfere
-     * with the check are left out. For example, {@code scrimp.enable=false} makes the parser ignore all other labels.
+     * Selects the labels to parse in order to find out whether an image defines access filters. It accepts every label
+     * except a few that could hide such filters. For example, {@code scrimp.enable=false} would make the parser skip
+     * all other labels.
      */
     private static final Predicate<String> MAY_PROTECT = Pattern.compile(
                     "^(scrimp\\.(domains?|enable)\\b|com\\.docker\\.)")
@@ -45,9 +46,10 @@ final class InheritedLabels {
         String name = QuotedText.printable(container.name());
         ContainerLabels all = ContainerLabels.read(container, kinds);
         if (image.failure().isPresent() && !all.isEmpty()) {
-            // We could not inspect the image, so we cannot tell the container's own labels from the image's untrusted
-            // labels. Refuse the container. If it might have access restrictions, also block its routes, so that
-            // requests cannot fall through to an unprotected application.
+            // The engine merges the image's labels, which we do not trust, into the container's labels. We could not
+            // inspect the image, so we cannot separate them and must refuse the container. If the labels might define
+            // access restrictions, also block the container's routes, so that requests cannot fall through to an
+            // unprotected application.
             boolean closes = !all.problems().isEmpty() || !protection(all).isEmpty();
             return (closes ? all : ContainerLabels.NONE)
                     .refused(AgentProblem.IMAGE_NOT_INSPECTED.of(
@@ -61,8 +63,9 @@ final class InheritedLabels {
                 ? ContainerLabels.NONE
                 : ContainerLabels.read(keeping(container, image, HARMLESS), kinds);
         if (read.applications().isEmpty()) {
-            // Without the image's labels, the container defines no application. If the image's labels would have
-            // helped, explain that we ignore them. A "missing label" error would confuse a user who can see the label.
+            // Labels inherited from the image are ignored, and the container's own labels define no application. If the
+            // inherited labels would have made a difference, report that they were ignored. A "missing label" error
+            // would confuse a user who can see the label on the container.
             return all.isEmpty() || (!read.isEmpty() && read.problems().equals(all.problems()))
                     ? read
                     : read.refused(AgentProblem.IMAGE_LABELS_IGNORED.of(name));
@@ -80,8 +83,9 @@ final class InheritedLabels {
      */
     private static Container keeping(Container container, Image image, Predicate<String> kept) {
         Map<String, String> labels = keeping(container.labels(), image.labels(), kept);
-        // Compose puts its project and service labels on both the image and the container, which makes them look
-        // inherited. Keep these two labels if the container's other labels show that Compose created it.
+        // A label that has the same value on the image and the container is normally dropped as inherited. However,
+        // Compose itself sets its project and service labels on both. Keep these two labels if the container's other
+        // labels show that Compose created it.
         boolean madeByCompose = keeping(container.labels(), image.labels(), any -> false).keySet().stream()
                 .anyMatch(
                         label -> label.startsWith(ContainerLabels.COMPOSE) && !ContainerLabels.SERVICE.contains(label));

@@ -17,7 +17,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** Translates Traefik 2 and 3 labels. Any unsupported label is rejected unless it is known to be harmless. */
+/**
+ * Translates a container's Traefik 2 or 3 labels into Scrimp's application settings. A label that has no translation is
+ * an error, except for a fixed set of harmless labels, which are ignored.
+ */
 final class TraefikLabels {
     private static final String PREFIX = "traefik.";
     private static final Pattern PART =
@@ -32,8 +35,9 @@ final class TraefikLabels {
     private static final Set<String> PLAIN_ENTRY_POINTS = Set.of("web", "http");
 
     /**
-     * Traefik router settings that are safe to ignore, because they do not affect access control. For example, Scrimp
-     * manages certificates itself, and ranks routes by path length instead of by priority.
+     * Traefik router settings that are ignored rather than rejected, because they do not affect access control.
+     * Examples are the certificate settings (Scrimp manages certificates itself) and {@code priority} (Scrimp ranks
+     * routes by path length).
      */
     private static final Pattern HARMLESS =
             Pattern.compile("tls|tls\\.certresolver|tls\\.domains.*|priority|rulesyntax|observability\\..*");
@@ -90,8 +94,9 @@ final class TraefikLabels {
         Map<Map<String, String>, String> names = new HashMap<>();
         Set<TraefikRule> served = new HashSet<>();
         List<String> routers = new ArrayList<>(all("routers").keySet());
-        // When two routers have the same rule, the first one wins. Sort routers with middlewares last, because the only
-        // supported middleware is a redirect to HTTPS.
+        // The only supported middleware is a redirect to HTTPS. If a redirecting router has the same rule as an
+        // ordinary one, the ordinary one should be used. Sort routers with middlewares last, so that the loop skips
+        // them as duplicates.
         routers.sort(Comparator.comparing(name -> keys("routers", name).containsKey("middlewares")));
         for (String name : routers) {
             Map<String, String> router = keys("routers", name);

@@ -29,8 +29,8 @@ public interface ApplicationHost {
     void use(Overlay overlay);
 
     /**
-     * Returns the endpoint with its actual port and address, whether or not it is currently announced to the load
-     * balancers.
+     * Resolves an endpoint's definition to the port and address at which it can be reached. This also works for an
+     * endpoint that is not currently announced to the load balancers.
      */
     Optional<Application> resolved(ApplicationDefinition endpoint);
 
@@ -41,13 +41,13 @@ public interface ApplicationHost {
     void hold(Map<String, HoldMode> modes, Set<String> failedToStart);
 
     /**
-     * Returns an application's queued and active requests on each load balancer. Reports from before the last change
-     * made by {@code hold} are ignored.
+     * Returns an application's queued and active requests, as reported by each load balancer. When a call to {@code
+     * hold} changes the modes, earlier reports no longer count.
      */
     FleetUsage usage(String application);
 
     /**
-     * Runs one health check against whichever address the endpoint listens on. See {@link
+     * Runs one health check against the endpoint. For the meaning of {@code strict}, see {@link
      * io.scrimplb.app.routing.health.ApplicationChecks#checkOnce}.
      */
     CompletableFuture<CheckResult> check(Application endpoint, boolean strict);

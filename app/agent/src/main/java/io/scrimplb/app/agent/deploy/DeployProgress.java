@@ -47,8 +47,8 @@ final class DeployProgress {
     }
 
     /**
-     * Records that the CLI is still running. After the first call, the deploy is abandoned unless this method is called
-     * regularly.
+     * Records a heartbeat from the CLI that started the deploy. Heartbeats are optional, but once they have begun, a
+     * gap longer than {@code LEASE} causes the deploy to be abandoned.
      */
     void renew(long nowNanos) {
         renewedNanos = nowNanos;
@@ -123,8 +123,8 @@ final class DeployProgress {
     }
 
     /**
-     * Completes the {@code result()} future if the deploy has ended. Announce the deploy's changes first, or the CLI
-     * could report success too early.
+     * Completes the {@code result()} future if the deploy has ended. Call this only after the deploy's changes have
+     * been announced to the load balancers, or the CLI could report success too early.
      */
     void publish() {
         if (hasEnded()) {

@@ -13,11 +13,13 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * Records the outcome of {@code scrimp deploy}. For example, an application may be defined on port 3000 but deployed on
- * port 3001. The record is discarded if the user later edits the defined targets.
+ * Records how {@code scrimp deploy} has overridden an application's definition. For example, the definition may give
+ * port 3000 as the target of requests, while a deploy has moved the application to port 3001. If the user later edits
+ * the targets in the definition, the edit wins and this record is discarded.
  *
- * @param definedTargets the defined targets, formatted by {@link Release#targets} and kept to detect edits
- * @param definedVersion the defined version, or empty if there is none
+ * @param definedTargets the targets in the definition, formatted by {@link Release#targets} and kept to detect such
+ *     edits
+ * @param definedVersion the version in the definition, or empty if there is none
  * @param previous the release that a rollback would restore
  */
 record DeployRecord(
@@ -37,11 +39,12 @@ record DeployRecord(
     }
 
     /**
-     * Applies any edits of the application's definition to this record. An edited version replaces the deployed
-     * version. An edited target cancels the deploy.
+     * Reconciles this record with the application's definition, which the user may have edited since the deploy. Such
+     * edits take precedence. If the user changed the version, it replaces the deployed version in the record. If the
+     * user changed the target to which requests are sent, the whole record is obsolete.
      *
      * @param defined the current definition
-     * @return the updated record, or empty if the deploy is cancelled
+     * @return the updated record, or empty if it is obsolete
      */
     Optional<DeployRecord> following(List<ApplicationDefinition> defined) {
         if (!Release.targets(defined).equals(definedTargets)) {
@@ -87,8 +90,9 @@ record DeployRecord(
     }
 
     /**
-     * Returns a copy of the application, configured as a canary for the given percentage of clients. The {@code
-     * rollout.gate} setting is turned off, so that the canary gets requests even if its version looks incompatible.
+     * Returns a copy of the application, configured as a canary for the given percentage of clients. The copy turns off
+     * {@code rollout.gate}, which would withhold requests from a version that looks incompatible with the one already
+     * serving.
      */
     private static Application asCanary(Application application, int percent) {
         ApplicationOptions options = application.options();

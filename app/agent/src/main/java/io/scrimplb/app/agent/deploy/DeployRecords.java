@@ -23,7 +23,10 @@ final class DeployRecords {
     private final Optional<SavedState> file;
     private final Map<String, DeployRecord> records = new TreeMap<>();
 
-    /** The applications that were defined at the last call to {@code follow}. */
+    /**
+     * The names of the applications passed to the last call of {@code follow}. The next call compares against this set
+     * to find out which applications have been added or removed.
+     */
     private Set<String> present = Set.of();
 
     /** @param file the state file, or empty if this process persists no state */
@@ -47,7 +50,7 @@ final class DeployRecords {
     }
 
     /**
-     * Stores and saves a record.
+     * Sets an application's record in memory, and starts saving the records to disk.
      *
      * @return a future with the error message if saving fails, or empty on success
      */
@@ -67,10 +70,11 @@ final class DeployRecords {
     }
 
     /**
-     * Updates the deploy records after the application definitions have changed. Editing a definition overrides earlier
-     * deploys, and removing it deletes the record.
+     * Updates the deploy records after the application definitions have changed. An edited definition takes precedence
+     * over earlier deploys.
      *
-     * <p>A definition that was already missing at startup does not count as removed. Its file may just have an error.
+     * <p>A record is deleted if its definition disappears while this process is running. If the definition has been
+     * missing since startup, the record is kept, because the definition's file may merely have failed to load.
      */
     void follow(Map<String, List<ApplicationDefinition>> definitions) {
         Map<String, DeployRecord> before = all();

@@ -6,14 +6,15 @@ import java.util.Optional;
 import java.util.OptionalInt;
 
 /**
- * The parameters of a deploy.
+ * The parameters of a deploy. A deploy either switches an application to a new target, such as another port, or
+ * restarts it in place by running a command.
  *
- * @param target the new target, as returned by {@link io.scrimplb.app.core.config.ApplicationTarget#parse}; empty if
- *     the application is restarted by a command instead
+ * @param target the new target, as returned by {@link io.scrimplb.app.core.config.ApplicationTarget#parse}; empty for a
+ *     restart
  * @param version the new version; empty to keep the current version
  * @param canary the percentage of clients to send to the new target; empty for all clients
- * @param timeout the time limit for each of two steps: running the command, and waiting until the application is
- *     healthy
+ * @param timeout the time limit for the application to become healthy. The same limit applies separately to the restart
+ *     command
  * @param drainTimeout how long to wait for requests in flight
  * @param awaitsStreams whether to also wait for the old target's streams, such as WebSockets
  */

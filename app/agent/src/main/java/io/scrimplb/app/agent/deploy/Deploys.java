@@ -40,8 +40,8 @@ public final class Deploys implements Feature, MembershipEvents {
     private static final Duration IDLE_PAUSE = Duration.ofSeconds(1);
 
     /**
-     * Parameters for a promotion or rollback. The timeouts are short, because the target is already running and the CLI
-     * waits for a single response.
+     * The deploy parameters for a promotion or rollback. The timeouts are short, because the release being switched to
+     * is already running, and the operation must finish within one API call from the CLI.
      */
     private static final DeployRequest DECISION = new DeployRequest(
             Optional.empty(),
@@ -77,7 +77,8 @@ public final class Deploys implements Feature, MembershipEvents {
     private Worker.Scheduled next = Worker.Scheduled.NONE;
 
     /**
-     * @param file stores the deployed targets; empty if this process persists no state
+     * @param file records what has been deployed for each application, so that deploys survive a restart; absent if
+     *     this process saves no state
      * @param nanoTime a time source equivalent to {@link System#nanoTime}
      */
     public Deploys(
@@ -249,7 +250,10 @@ public final class Deploys implements Feature, MembershipEvents {
                 .thenCompose(notes -> notes);
     }
 
-    /** The status that the CLI sends each time it polls a deploy. */
+    /**
+     * While a deploy runs, the CLI polls for its progress. With each poll, the CLI reports its own state as one of
+     * these values.
+     */
     public enum Signal {
         /** The CLI is still running. */
         ALIVE,
@@ -414,8 +418,9 @@ public final class Deploys implements Feature, MembershipEvents {
     }
 
     /**
-     * Tells the load balancers which endpoints to use and which requests to hold back. Both depend on the current
-     * deployments and sleeping applications. Also schedules the next call to {@code step}.
+     * Sends the current state of deploys and sleeping applications to the load balancers, so that they know which
+     * endpoints to use and for which applications to queue requests. Also schedules the next call to {@code step}, if
+     * one is needed.
      */
     private void publish(long now) {
         Map<String, HoldMode> modes = new HashMap<>();
@@ -444,8 +449,8 @@ public final class Deploys implements Feature, MembershipEvents {
     }
 
     /**
-     * Stops managing deployments and idle applications. Tells the load balancers to stop holding back requests for this
-     * process. Applications that are asleep remain marked as stopped.
+     * Stops managing deployments and idle applications, without waking the applications that are asleep. Load balancers
+     * may be queueing requests until a deploy or wake-up finishes, so tell them to stop doing that.
      */
     @Override
     public void leave() {

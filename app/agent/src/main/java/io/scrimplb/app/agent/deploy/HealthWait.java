@@ -17,8 +17,8 @@ final class HealthWait {
     private static final long REFUSED_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
     /**
-     * Retry delay after a failed check. It is longer than the delay after a refused connection, because each check puts
-     * load on the application.
+     * Retry delay after a health check has failed for any reason other than a refused connection. Such a check may have
+     * made the application process a request, so it is repeated less often.
      */
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
@@ -32,8 +32,8 @@ final class HealthWait {
     private String reason = "it has no address";
 
     /**
-     * @param strict whether status 500 counts as a failure even when no health check path is configured; see {@link
-     *     ApplicationHost#check}
+     * @param strict how to judge an application that has no health check path configured: true to fail on any 5xx
+     *     status, false to fail only on 502 to 504. See {@link ApplicationHost#check}
      */
     HealthWait(ApplicationHost host, boolean strict) {
         this.host = host;
@@ -41,9 +41,10 @@ final class HealthWait {
     }
 
     /**
-     * Advances the health checks without blocking. Call this repeatedly until it returns true.
+     * Advances the health checks without blocking. Call this repeatedly until it returns true. Endpoints that have no
+     * address cannot be checked and are ignored.
      *
-     * @return true once every endpoint with an address has passed. There must be at least one such endpoint
+     * @return true if there is at least one endpoint to check and all of them have passed
      */
     boolean hasPassed(List<ApplicationDefinition> endpoints, long nowNanos) {
         List<Application> all = endpoints.stream()

@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Overlay {
     /**
-     * The overlay used at startup. Applications with {@code sleep-after} are announced as stopped until they are known
-     * to be running.
+     * The overlay used at startup, before any runtime state is known. It assumes that applications configured to stop
+     * when idle ({@code sleep-after}) are currently stopped.
      */
     public static final Overlay NONE = new Overlay(Map.of(), Map.of(), Set.of(), Set.of());
 
@@ -35,7 +35,8 @@ public final class Overlay {
      * Additional endpoints that exist only during a deploy.
      *
      * @param standby new endpoints, announced so that load balancers can test them
-     * @param hidden endpoints that stay reachable but are not announced
+     * @param hidden endpoints that are not announced to load balancers, but must stay reachable for health checks or
+     *     unfinished requests
      * @param kept a placeholder endpoint that keeps the application's routes in place while there are no real endpoints
      */
     record Extras(
@@ -125,16 +126,15 @@ public final class Overlay {
     }
 
     /**
-     * Creates the placeholder that is announced while an endpoint is stopped.
-     *
-     * <p>A container's placeholder gets a dummy port, because another container may reuse the old address. A static
-     * site's placeholder keeps its index and fallback file names, because access rules depend on them.
+     * Creates the placeholder that is announced to load balancers while an endpoint is stopped. If the endpoint is a
+     * container, the placeholder gets a dummy port, because the stopped container's address may be given to another
+     * container.
      */
     private static ApplicationDefinition stopped(ApplicationDefinition endpoint) {
         Application application = endpoint.application();
         boolean ownPort = application.endpoint() == null && application.hasPort();
-        // Keep the creation time, which is set only for containers. Load balancers need it to recognize a stopped
-        // container.
+        // Copy the creation time to the placeholder. Only containers have one, so it tells load balancers that the
+        // placeholder stands for a container.
         long createdMillis =
                 application.endpoint() == null ? 0 : application.endpoint().createdMillis();
         Application placeholder = application.at(

@@ -21,7 +21,10 @@ record Release(String target, String version) {
         target = target.equals(AS_DEFINED) ? target : ApplicationTarget.parse(target);
     }
 
-    /** Returns the release that uses the endpoints and version from the definition. */
+    /**
+     * Returns a release that overrides nothing, so the application keeps the endpoints and version given in its
+     * definition.
+     */
     static Release of(List<ApplicationDefinition> defined) {
         return new Release(
                 AS_DEFINED,

@@ -27,27 +27,28 @@ import org.slf4j.LoggerFactory;
 /**
  * Stops a {@link Service} when its applications are idle, and starts it again when requests are waiting.
  *
- * <p>A request could arrive just as the service stops. So the load balancers are first told to queue new requests, and
- * each must confirm that none is in flight.
+ * <p>Stopping takes two steps, so that no request is cut off. First, the load balancers are told to queue new requests
+ * instead of forwarding them. The service is stopped only after each has confirmed that its earlier requests have
+ * finished.
  *
  * <p>Times are {@link System#nanoTime()} values. Not thread-safe.
  */
 final class Sleeper {
     /**
-     * Time allowed for the service to start and become healthy. It is shorter than the request queue's timeout, so that
-     * waiting clients are told that the start failed.
+     * Time allowed for the service to start and become healthy. It is shorter than the time that requests may wait in
+     * the queue, so that clients learn that the start failed instead of just timing out.
      */
     static final Duration START_LIMIT = Duration.ofSeconds(50);
 
     /**
-     * How long to wait for a passing health check after someone else has started the service. After this time, requests
-     * are let through anyway.
+     * If the service is found running without this class having started it, requests stay queued until it passes a
+     * health check, but for no longer than this.
      */
     private static final Duration WARM_LIMIT = Duration.ofSeconds(10);
 
     /**
-     * How long to wait for all load balancers to start queueing requests, before stopping an idle service. On timeout,
-     * the service is left running.
+     * Before an idle service is stopped, all load balancers must start queueing its requests, so that none is lost. If
+     * they have not done so within this time, the service is left running.
      */
     private static final Duration DOZE_LIMIT = Duration.ofSeconds(5);
 
@@ -83,8 +84,8 @@ final class Sleeper {
     private long usedNanos;
 
     /**
-     * The latest activity counters, by load balancer and application. Comparing the counters detects short requests
-     * that ran between two reports.
+     * The activity counter that each load balancer last reported for each application. A short request can start and
+     * finish between two reports, and so never be reported as in flight. A changed counter reveals such a request.
      */
     private final Map<String, Long> activity = new HashMap<>();
 
@@ -112,7 +113,8 @@ final class Sleeper {
 
     /** Sets the applications that the service runs. The map holds the endpoints for each application name. */
     void follow(Map<String, List<ApplicationDefinition>> next) {
-        // Poll the service again, because an endpoint change may mean that a container has started or exited.
+        // If the endpoints have changed, a container may have started or exited. Schedule a check of whether the
+        // service is running.
         lookDue |= !next.equals(applications);
         applications = next;
     }
@@ -126,8 +128,8 @@ final class Sleeper {
     }
 
     /**
-     * Requests that the service be started on the next call to {@code step}. The request applies even if an earlier
-     * start failed or the service seems to be running.
+     * Asks the next call of {@code step} to start the service, without waiting for the retry delay that follows a
+     * failed start. The request is recorded whatever the service's last known state is.
      */
     void wake(long nowNanos) {
         wanted = true;
@@ -197,8 +199,9 @@ final class Sleeper {
     }
 
     /**
-     * Polls whether the service is running, and returns empty if there is no new result. If the first poll fails, the
-     * service is assumed to be running, so that requests are not blocked.
+     * Checks periodically, in the background, whether the service is running. Returns the result if a check has
+     * finished since the last call, and empty otherwise. A failed check is ignored if the service's state is already
+     * known. If not, it counts as "running", so that requests are not held up.
      */
     private Optional<Boolean> isRunning(boolean soon, long nowNanos) {
         CompletableFuture<Boolean> asked = look;

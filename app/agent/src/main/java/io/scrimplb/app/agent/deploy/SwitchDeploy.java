@@ -20,13 +20,13 @@ import java.util.stream.Collectors;
  * A deploy that moves all or some of an application's clients to a new target, such as another port. Not thread-safe.
  *
  * <p>The target must first pass a health check from this machine. It is then announced with weight 0, so that each load
- * balancer can test it without sending it clients. Finally, a single announcement makes the switch, so the application
- * is never without an endpoint.
+ * balancer can test it without sending it clients. Finally, one announcement updates both the old and the new target,
+ * so there is no moment at which neither is serving.
  */
 final class SwitchDeploy implements Deploy {
     /**
-     * How long to wait after the switch for the load balancers to start using the new version. After that, the deploy
-     * continues and warns that the version is on hold.
+     * How long to wait for the load balancers to start using the new version once it has been announced. If they have
+     * not done so by then, the deploy warns that the version is on hold, and continues.
      */
     private static final Duration TAKE_OVER = Duration.ofSeconds(3);
 
@@ -36,8 +36,8 @@ final class SwitchDeploy implements Deploy {
         /** The user has requested a return to the previous release. */
         ROLL_BACK,
         /**
-         * The canary was already promoted or rolled back on a load balancer. This process only follows that decision,
-         * so it skips the health checks.
+         * A load balancer has already promoted or rolled back the canary. The switch merely brings this machine in line
+         * with that decision, so no health checks are run.
          */
         DECIDED
     }
@@ -60,7 +60,10 @@ final class SwitchDeploy implements Deploy {
     private final DeployRecord before;
     private Release wanted;
 
-    /** The endpoints of the release being deployed. Those not yet announced are also in the {@code fresh} list. */
+    /**
+     * All endpoints of the release being deployed. {@code fresh} is the subset whose targets were not in use before
+     * this deploy.
+     */
     private final List<ApplicationDefinition> coming;
 
     private final List<ApplicationDefinition> fresh;
@@ -116,7 +119,7 @@ final class SwitchDeploy implements Deploy {
     @Override
     public Overlay.Extras extras() {
         // Build standby copies of the new endpoints, so that the load balancers can test them. Weight 0 keeps requests
-        // away. Using the old version name keeps a rollout from starting.
+        // away. The copies carry the old version name, because announcing a new version would start a rollout.
         List<ApplicationDefinition> standby = fresh.stream()
                 .map(endpoint -> endpoint.withApplication(endpoint.application()
                         .withVersion(before.current().versionOrNone().orElse(null))
@@ -211,8 +214,8 @@ final class SwitchDeploy implements Deploy {
                 && behind.isEmpty()
                 && usage.endpoints().filter(among(leaving)).allMatch(one -> one.role() == EndpointRole.WITHDRAWN);
         boolean waits = usage.endpoints().filter(among(coming)).anyMatch(one -> one.role() == EndpointRole.WAITING);
-        // If the switch could not be saved, revert it now, or a restart would silently undo it. This is unnecessary for
-        // Kind.DECIDED, which the load balancers have already recorded.
+        // A switch that could not be saved would be lost silently at the next restart, so revert it now. A switch of
+        // Kind.DECIDED cannot be lost, because the load balancers have recorded it too.
         boolean decided = kind == Kind.DECIDED;
         Optional<String> unsaved = decided ? Optional.empty() : saved.getNow(Optional.empty());
         if (unsaved.isPresent()) {

@@ -8,9 +8,9 @@ import java.util.Optional;
 /**
  * Chooses the version name for a deploy. Stateless.
  *
- * <p>Load balancers block a version that was rolled back, and a backend cannot lift the block. If the user deploys such
- * a version again, it gets a numbered name, such as {@code 1.5.0+2}. The suffix does not affect compatibility with
- * other versions.
+ * <p>After a rollback, load balancers block the name of the failed version, and a backend cannot lift that block. To
+ * let the user deploy the same version again, this class makes a new name by appending a number, as in {@code 1.5.0+2}.
+ * The suffix is ignored when deciding whether two versions are compatible.
  */
 final class VersionChoice {
     /**

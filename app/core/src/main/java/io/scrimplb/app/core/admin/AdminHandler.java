@@ -106,8 +106,8 @@ final class AdminHandler {
         }
         Optional<ResourceTable.Match> match = table.find(request.method().name(), path);
         boolean forwarded = published || ForwardingGuard.isForwarded(request.headers());
-        // Local readiness checks need no token. If they had to send one, it could leak to an unrelated process that has
-        // taken the admin port.
+        // Allow readiness checks from this machine without a token. Such checks also run while we are down, when
+        // another process could be listening on our port and would receive any token that they sent.
         boolean localCheck = reads && path.equals(READINESS) && client.isLoopbackAddress() && !forwarded;
         boolean everybody =
                 localCheck || (match.isPresent() && match.get().page().access() == Access.PUBLIC);
@@ -148,8 +148,9 @@ final class AdminHandler {
     }
 
     /**
-     * Creates the 401 error for an attempt to make a change without a token. The response includes the path of the Unix
-     * socket. The CLI can retry on that socket without a token.
+     * Creates the 401 error for an attempt to make a change over TCP without a token. The response names this process's
+     * Unix socket, so that the CLI can retry there. The socket needs no token, because only root and the process's own
+     * user can use it.
      */
     private RequestRefusedException changeWithoutToken() {
         Optional<Path> path = socket.get();
@@ -186,10 +187,11 @@ final class AdminHandler {
     }
 
     /**
-     * Returns the identity of an unauthenticated client.
+     * Returns the caller identity to use for an unauthenticated client.
      *
-     * <p>Worker threads are rationed per identity. If the console is public, each client address gets its own identity,
-     * so that one anonymous client cannot block all logins.
+     * <p>Each identity may occupy only a limited number of worker threads. Anonymous clients normally share one
+     * identity. On the console's public domain, each client address gets its own, so that one client cannot use up the
+     * threads that everybody needs to log in.
      */
     private Caller stranger(InetAddress client) {
         return published

@@ -22,12 +22,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Detects the admin ports of all Scrimp LB processes on this machine. These ports must not be used as endpoints, or
- * remote clients could reach them and be trusted as local clients.
+ * Detects the admin ports of all Scrimp LB processes on this machine. The proxy must never forward to these ports,
+ * because remote clients would then appear to be local and be trusted.
  *
  * <p>Each process advertises its admin port by opening a <em>marker</em> socket; see {@link #MARK}. On Linux, markers
- * are visible to other processes. Elsewhere, a process knows only its own admin port. A marker is ignored if another
- * user owns the listener, so users cannot block each other's applications.
+ * are visible to other processes. Elsewhere, a process knows only its own admin port.
+ *
+ * <p>A local user could try to block someone else's application by marking its port. A marker is therefore ignored if
+ * it and the socket listening on the port belong to different users.
  *
  * <p>Thread-safe and lock-free. May be called on event loops.
  */
@@ -147,8 +149,9 @@ public final class AdminPorts {
                 return true;
             }
             List<SocketTable.Entry> listeners = SocketTable.listeners(new InetSocketAddress(host, port));
-            // Any local user can create the marker socket that identifies an admin port. So check that the same user
-            // owns the listener. If there is no listener, trust the marker, since markers are created first.
+            // Any local user can mark any port as an admin port, so believe the mark only if its owner also owns the
+            // socket listening on that port. Also believe it if nothing is listening yet, because a process marks its
+            // admin port before it starts to listen.
             boolean admin = listeners.isEmpty()
                     ? !users.isEmpty()
                     : listeners.stream().allMatch(listener -> users.contains(listener.userId()));
@@ -185,7 +188,8 @@ public final class AdminPorts {
                     .filter(socket -> socket.remote().getAddress().equals(MARK))
                     .toList();
         } catch (IOException e) {
-            // Keep the previous list of admin ports. The process may have run out of file descriptors.
+            // The socket table could not be read, perhaps because the process is out of file descriptors. Keep using
+            // the admin ports that were found last time.
             marks = last.marks();
         }
         Reading next = new Reading(now, marks, new ConcurrentHashMap<>());

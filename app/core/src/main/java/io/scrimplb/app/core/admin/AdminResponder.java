@@ -189,8 +189,8 @@ public final class AdminResponder implements Responder, AutoCloseable {
             Map<String, String> headers = new HashMap<>(AdminConnection.SECURITY_HEADERS);
             headers.put("Content-Type", reply.contentType());
             headers.put("Cache-Control", "no-store");
-            // Stop another site from opening the console in a window and controlling that window. The site could
-            // otherwise load the login page repeatedly until the user hits the login limit.
+            // Without this header, a malicious site could open the console in a popup and keep navigating it to the
+            // login page, until the user is locked out for too many login attempts.
             headers.put("Cross-Origin-Opener-Policy", "same-origin");
             headers.putAll(reply.headers());
             Consumer<Reply.ResponseStream> stream = reply.stream();
@@ -216,7 +216,10 @@ public final class AdminResponder implements Responder, AutoCloseable {
             }
         }
 
-        /** Starts a streaming response, with the same limits as on the admin address. */
+        /**
+         * Starts a streaming response. The stream is ended when it reaches its time limit, when the client cannot keep
+         * up, or when too many streams are open and it must make room for a newer one.
+         */
         private void begin(Call call, Consumer<Reply.ResponseStream> stream) {
             Object source = ConnectionLimits.source(new InetSocketAddress(client, 0));
 

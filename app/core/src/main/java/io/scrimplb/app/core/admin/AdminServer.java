@@ -49,8 +49,8 @@ public final class AdminServer implements AutoCloseable {
 
     private static final long WORKER_IDLE_SECONDS = 30;
     /**
-     * Size of the kernel's accept queue. It exceeds the maximum number of open connections, so that no connection is
-     * lost in a burst.
+     * Size of the kernel's queue of connections that are waiting to be accepted. It is larger than this server's
+     * connection limit, so the queue does not overflow even if that many clients connect at once.
      */
     private static final int BACKLOG = 1024;
 
@@ -97,9 +97,9 @@ public final class AdminServer implements AutoCloseable {
                     "admin-address " + shown + " can be reached from outside; set admin-token, or use 127.0.0.1");
         }
         HostGuard guard = host.isLoopbackAddress() ? new HostGuard(address.getHostString()) : null;
-        // Register the admin port, so that other local Scrimp processes never forward client traffic to it. Do this
-        // before binding, so that the port is never unprotected. An ephemeral port (0) can be registered only after
-        // binding.
+        // Register the admin port, so that other local Scrimp processes never forward client traffic to it. A fixed
+        // port is registered here, so that it is protected from the moment it is bound. For port 0, registration has to
+        // wait until binding has assigned the real number.
         AdminPorts.Mark early = address.getPort() == 0 ? null : AdminPorts.Mark.of(address.getPort());
         ServerBootstrap bootstrap =
                 bootstrap(token, Caller.LOCAL, settings.tokens(), guard).channel(NioServerSocketChannel.class);
@@ -231,7 +231,10 @@ public final class AdminServer implements AutoCloseable {
     /** Sets up the Netty handlers of each new connection. */
     static final class AdminPipeline extends ChannelInitializer<Channel> {
         private static final int MAX_REQUEST_LINE_BYTES = 4 * 1024;
-        /** Maximum size of all request headers. A token alone can take 12 KiB (4,096 characters of 3 bytes). */
+        /**
+         * Maximum total size of a request's headers. It leaves room for the longest authentication token, whose 4,096
+         * characters can take up to 3 bytes each.
+         */
         private static final int MAX_HEADER_BYTES = 16 * 1024;
 
         private final AdminHandler handler;

@@ -25,15 +25,18 @@ import java.util.stream.IntStream;
 public final class AdminSocket implements AutoCloseable {
 
     /**
-     * A response header that contains the Unix socket's path, URL-encoded. The admin API adds this header when it
-     * rejects a change for lack of a token.
+     * A response header that contains the Unix socket's path, URL-encoded. The admin API sends it when rejecting a
+     * change for lack of a token, so that the CLI can retry over the socket, where no token is needed.
      */
     public static final String HEADER = "Scrimp-Socket";
 
     /** Maximum number of processes with the same role that can share a state directory. */
     private static final int MAX_PROCESSES = 101;
 
-    /** The kernel limits a socket path to 104 or 108 bytes, including the terminating zero. */
+    /**
+     * Maximum length of a socket path. It is safely below the kernel's limit, which is 104 or 108 bytes depending on
+     * the operating system.
+     */
     private static final int MAX_PATH_BYTES = 100;
 
     private static final String SOCKET = "socket";
@@ -154,8 +157,9 @@ public final class AdminSocket implements AutoCloseable {
     }
 
     /**
-     * Returns the absolute path that identifies a configuration file. Symbolic links are resolved, except in the last
-     * path component. A deployment may change the target of that last link while the process runs.
+     * Returns the absolute path that identifies a configuration file. Symbolic links in its directory path are
+     * resolved. If the file itself is a link, it is left unresolved, so that the result stays the same when a
+     * deployment points the link at another file.
      */
     private static String name(Path file) {
         Path absolute = file.toAbsolutePath().normalize();

@@ -20,7 +20,10 @@ public record AdminSources(
         resources = List.copyOf(resources);
     }
 
-    /** Writes a page that is identical for all clients. Clients that are waiting at the same time share one result. */
+    /**
+     * Writes a page of the admin server. The content must not depend on the client, because concurrent requests are
+     * answered with the output of a single call.
+     */
     @FunctionalInterface
     public interface PageWriter {
         void write(OutputStream out) throws IOException;

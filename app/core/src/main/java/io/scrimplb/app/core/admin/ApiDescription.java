@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Generates the OpenAPI 3.1 description of this process's admin API. Thread-safe.
  *
- * <p>The text comes from YAML files in the {@code openapi} resource directory. For example, if this process serves
- * {@code /api/v1/config}, then {@code config.yaml} is loaded.
+ * <p>The description is assembled from YAML files in the {@code openapi} resource directory. The file {@code NAME.yaml}
+ * documents the paths under {@code /api/v1/NAME}, and is loaded if this process serves any of them.
  */
 final class ApiDescription {
     static final String PATH = "/api/v1/openapi.json";
@@ -36,8 +36,8 @@ final class ApiDescription {
     private byte @Nullable [] json;
 
     /**
-     * @param pages the admin pages that this process serves. The caller may extend the list until the description is
-     *     first requested
+     * @param pages the admin pages that this process serves. The list is not read until the description is first
+     *     requested, so pages added before then are included
      */
     ApiDescription(List<Page> pages) {
         this.pages = pages;

@@ -22,8 +22,9 @@ public interface ApiTokens {
     }
 
     /**
-     * Returns a token policy that reduces operator tokens to read access. Other roles are unaffected. Console session
-     * tokens are rejected, because the policy cannot tell whether the user has logged out.
+     * Returns a token policy for a process that is not told about revocations or logouts. To limit the harm that a
+     * revoked token can do, an operator token grants only read access, and console session tokens are rejected. Other
+     * tokens keep their usual access.
      *
      * @param keys supplies the keys for verifying token signatures
      */

@@ -15,9 +15,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Authenticates requests by their bearer token (RFC 6750, 2.1). Not thread-safe.
  *
- * <p>An address that sends too many wrong tokens gets status 429. Valid tokens are still accepted from that address, so
- * that an attacker cannot lock out an operator. The exception is a short {@code admin-token}, which an attacker could
- * otherwise find by brute force.
+ * <p>Once an address has sent too many wrong tokens, further wrong tokens get status 429. A correct token normally
+ * still works, so that an attacker cannot lock out an operator who shares the address. That also lets the attacker keep
+ * guessing, which is harmless only if tokens are long. If the {@code admin-token} is short, it is therefore refused
+ * from that address even when correct.
  */
 final class Authentication {
     /** The value of {@code WWW-Authenticate} in a response with status 401. */

@@ -19,22 +19,25 @@ public record Caller(String name, Access access, Claims claims, CredentialRef cr
     /** A client that sent the configured {@code admin-token}. */
     static final Caller ADMIN = new Caller(ApiToken.ADMIN, Access.OPERATE, Claims.UNLIMITED, CredentialRef.NONE, true);
     /**
-     * A local user who sent no token. Such users are accepted if {@code admin-token} is not set. They have an
-     * operator's read access, but cannot make changes.
+     * A client on a loopback address that sent no token. It is accepted only if {@code admin-token} is not set. It may
+     * read whatever an operator may read, but cannot make changes.
      */
     static final Caller LOCAL = new Caller(ApiToken.LOCAL, Access.OPERATE, Claims.UNLIMITED);
 
     /** A client connected through the Unix socket. */
     static final Caller SOCKET = new Caller(ApiToken.LOCAL, Access.OPERATE, Claims.UNLIMITED, CredentialRef.NONE, true);
 
-    /** Returns whether the caller used the Unix socket, and is therefore root or the user running the process. */
+    /**
+     * Returns whether the caller connected through the Unix socket, which only root and the user running this process
+     * can access.
+     */
     public boolean isAtSocket() {
         return equals(SOCKET);
     }
 
     /**
-     * Returns whether this is an anonymous caller on a loopback address. Such a caller is read-only, regardless of its
-     * access level.
+     * Returns whether this is an anonymous caller on a loopback address. Such a caller may read whatever an operator
+     * may read, but may not make changes.
      */
     public boolean isAnyLocalUser() {
         return equals(LOCAL);

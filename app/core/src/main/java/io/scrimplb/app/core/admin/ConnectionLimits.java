@@ -7,9 +7,9 @@ import java.net.SocketAddress;
 import java.util.Arrays;
 
 /**
- * Limits the connections to the admin server. There are five groups: local clients, remote clients, uploads, downloads
- * of metrics or status, and streaming responses. Each group has its own limit, so it cannot evict another group's
- * connections. Not thread-safe.
+ * Limits the connections to the admin server. Connections are counted in five groups: uploads, downloads of metrics or
+ * status, streaming responses, other local connections and other remote connections. Each group has its own limit, so a
+ * flood in one group cannot crowd out the others. Not thread-safe.
  */
 final class ConnectionLimits {
     /**
@@ -22,8 +22,8 @@ final class ConnectionLimits {
     /**
      * Maximum number of connections from this machine. Above the limit, a new connection evicts the oldest one.
      *
-     * <p>The event loop accepts up to 16 connections at a time. The limit must be much higher, or a flood could evict a
-     * connection before its request is read.
+     * <p>Keep this value well above 16, which is how many connections the event loop may accept before it reads from
+     * any. Otherwise a flood could evict a connection before its request is read.
      */
     static final int MAX_LOCAL = 64;
     /**

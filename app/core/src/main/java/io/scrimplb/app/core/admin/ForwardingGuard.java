@@ -31,8 +31,8 @@ final class ForwardingGuard {
     }
 
     /**
-     * Returns whether a Scrimp load balancer has forwarded the request. This happens if an application points at the
-     * admin address.
+     * Returns whether an admin API request has passed through a Scrimp load balancer. This happens if someone
+     * configures the admin API's address as the endpoint of an application.
      */
     static boolean isFromLoadBalancer(HttpHeaders headers) {
         return headers.getAll("cdn-loop").stream()

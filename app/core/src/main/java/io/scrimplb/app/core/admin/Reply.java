@@ -57,12 +57,10 @@ public final class Reply implements HandlerResult {
     }
 
     /**
-     * Creates a JSON response.
+     * Creates a response by serializing {@code body} as JSON.
      *
-     * <p>The parameter type is {@code Object} to speed up startup. With a narrower type, the bytecode verifier would
-     * load the class of every argument.
-     *
-     * @param body a record or a {@code JsonNode}
+     * @param body a record or a {@code JsonNode}. It is declared as {@code Object} to speed up startup: to check calls
+     *     against a narrower type, the JVM's bytecode verifier would have to load every class that callers pass
      */
     public static Reply json(int status, Object body) {
         return json(status, jsonText(body).getBytes(StandardCharsets.UTF_8));

@@ -16,7 +16,10 @@ public record Resource(String method, String path, Access access, Handler handle
     public interface Handler {
         Reply answer(AdminRequest request) throws IOException;
 
-        /** Returns the reply as a future. This is the method that the server calls. */
+        /**
+         * Returns the reply as a future. The server always goes through this method, so that asynchronous handlers can
+         * override it. By default, it calls {@code answer} and returns a completed future.
+         */
         default CompletableFuture<Reply> answerLater(AdminRequest request) throws IOException {
             try {
                 return CompletableFuture.completedFuture(answer(request));
@@ -54,8 +57,9 @@ public record Resource(String method, String path, Access access, Handler handle
     public static final String SESSION = "/api/v1/session";
 
     /**
-     * The login path on the console's domain. Only authenticated requests reach this resource. Unlike other resources,
-     * it can see all request headers.
+     * The path that a browser visits to log in to the console through forward auth or OpenID Connect. That service has
+     * already authenticated the user when the request arrives. It may put the user's identity in any header, so this
+     * resource, unlike the others, receives all request headers.
      */
     public static final String LOGIN = "/login";
 }

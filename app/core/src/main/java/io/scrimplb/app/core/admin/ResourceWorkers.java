@@ -30,11 +30,11 @@ final class ResourceWorkers implements AutoCloseable {
     /** Maximum number of queued and running requests per caller. Operators are exempt. */
     static final int MAX_PER_NAME = MAX_REQUESTS / 2;
     /**
-     * Each client may have a few pending requests even when the pool is full, so that busy clients cannot lock it out.
-     * Despite this allowance, the pool never exceeds twice its normal capacity.
+     * A client with fewer pending requests than this may exceed the pool's limit, so that busy clients cannot lock it
+     * out. Once the pool holds twice its limit, these clients are refused too.
      */
     static final int FEW = 8;
-    /** Maximum number of threads per caller name, for callers other than operators. */
+    /** Maximum number of threads that one caller, identified by name, may occupy at once. Operators are exempt. */
     static final int THREADS_PER_NAME = THREADS / 2;
     /** Maximum total size of the bodies of a pool's queued and running requests. */
     static final int MAX_BODY_BYTES = 4 << 20;

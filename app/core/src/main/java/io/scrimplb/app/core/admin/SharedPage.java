@@ -7,8 +7,9 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * A page that is expensive to generate, such as the metrics. All waiting clients share one generated copy. A request
- * that arrives during generation waits for the next copy, so the data is never older than the request. Thread-safe.
+ * Generates an expensive page, such as the metrics, for several clients at once. Each run serves all clients that were
+ * waiting when it started. Clients that arrive during a run wait for the next one, so that their data is never older
+ * than their request. Thread-safe.
  */
 final class SharedPage implements HandlerResult.Later {
     /** Maximum number of waiting clients. Additional clients get an error. */

@@ -51,11 +51,11 @@ final class ConfigChanges {
     }
 
     /**
-     * Returns the expected revision ID for optimistic locking. The store rejects the save if the document has been
-     * edited since that revision.
+     * Returns the revision ID to pass to {@code save} as {@code expected}, so that saving fails if someone has edited
+     * the document since the caller read it.
      *
-     * @param read the revision on which the change is based, if any
-     * @throws StoreException if {@code If-Match} names a different revision
+     * @param read the revision that the caller read, or empty if the document did not exist
+     * @throws StoreException if the request's {@code If-Match} header names a revision other than {@code read}
      */
     Optional<String> basis(AdminRequest request, DocumentKey key, Optional<Revision> read) throws StoreException {
         check(expected(request, key), key, read);
@@ -75,11 +75,12 @@ final class ConfigChanges {
     }
 
     /**
-     * Saves a change, or only reports its effects if the request has {@code dry-run=true}.
+     * Saves a change to a configuration document, or only reports its effects if the request has {@code dry-run=true}.
      *
-     * @param content a JSON object, or empty to delete the document
-     * @param decides the ids of the conflicts that the change resolves
-     * @param expected see {@link Edit#expected}
+     * @param content the new document as a JSON object, or empty to delete the document
+     * @param decides the ids of the conflicting revisions that the change resolves
+     * @param expected if present, the change fails unless the document's current revision has this id; see {@link
+     *     Edit#expected}
      */
     Reply save(
             AdminRequest request,

@@ -45,7 +45,10 @@ public final class ConfigResources {
     /**
      * The names of the load balancers that share the configuration.
      *
-     * @param unreachable the load balancers that have disappeared from the cluster but may still be serving clients
+     * @param present those currently in the cluster
+     * @param away those that are known but not currently in the cluster
+     * @param unreachable the absent ones that may still be serving clients, because they are cut off by the network or
+     *     are still draining
      */
     public record LoadBalancers(List<String> present, List<String> away, List<String> unreachable) {}
 
@@ -200,8 +203,9 @@ public final class ConfigResources {
     }
 
     private Optional<Revision> known(DocumentKey key, String id) {
-        // A revision can be in both lists. Prefer the version in conflicts(), which shows the document as it would be
-        // after accepting the revision.
+        // A revision that lost a conflict can appear in both conflicts() and history(). Search conflicts() first,
+        // because its copy shows what the document would contain if the conflict were resolved in that revision's
+        // favor.
         return Stream.concat(document(key).conflicts().stream(), store.history(key).stream())
                 .filter(revision -> revision.id().equals(id))
                 .findFirst();
@@ -265,8 +269,9 @@ public final class ConfigResources {
     }
 
     /**
-     * Restores the content of the requested revision, or undoes the last change if no revision is given. Restoring a
-     * conflicting revision resolves that conflict.
+     * Restores the content of the requested revision, or undoes the last change if no revision is given. If the
+     * requested revision is listed as a conflict, because a concurrent change overrode it, the conflict is marked as
+     * resolved.
      */
     private Reply revert(AdminRequest request, DocumentKey key) throws StoreException {
         Document document = document(key);

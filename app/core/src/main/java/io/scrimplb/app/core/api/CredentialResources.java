@@ -158,8 +158,8 @@ public final class CredentialResources {
     }
 
     /**
-     * Creates an invitation for a new machine. Callers with only an API token are refused. An invitation could give
-     * them the cluster secret, which would outlast their token.
+     * Creates an invitation for a new machine. Callers that have only an API token are refused. They could redeem the
+     * invitation themselves to obtain the cluster secret, and so keep access after their token expires.
      */
     private CompletableFuture<Reply> invite(Caller caller, JsonNode body) {
         if (!caller.ownsProcess()) {

@@ -24,11 +24,12 @@ final class FilterRemovalGuard {
     private FilterRemovalGuard() {}
 
     /**
-     * Rejects a change that would remove a protective filter by accident. Setting {@code filters} to null or an empty
-     * list counts as deliberate.
+     * Rejects a change that would remove a protective filter, unless the request shows that this is intended. A request
+     * shows that by naming the filter under {@code remove-filters}, or by setting {@code filters} to null or an empty
+     * list.
      *
      * @param sent the request body
-     * @throws StoreException if the change drops a protective filter without explicitly asking to
+     * @throws StoreException if the change is rejected
      */
     static void check(AdminRequest request, JsonNode sent, JsonNode before, JsonNode after) throws StoreException {
         for (Map.Entry<String, JsonNode> setting : before.properties()) {
@@ -57,9 +58,9 @@ final class FilterRemovalGuard {
         if (!replacedHeaders(after).containsAll(replacedHeaders(before))) {
             dropped.add(HEADERS);
         }
-        // A request confirms the removal of a filter by listing it under "remove-filters", in the query or the body.
-        // But "remove-filters" is also an ordinary setting, so the body may just repeat the stored value. Count only
-        // the names that the body adds.
+        // To remove a protective filter, a request must confirm this by listing it under "remove-filters", in the query
+        // or the body. Documents also have a setting of that name, so a body may merely be repeating what is already
+        // stored. Such names do not count as confirmation.
         List<String> named = new ArrayList<>(texts(sent.path(PARAMETER)));
         named.removeAll(texts(before.path(PARAMETER)));
         named.addAll(List.of(request.parameter(PARAMETER).orElse("").split(",", -1)));

@@ -15,10 +15,10 @@ import java.util.Map;
  */
 public record ReplicatedReply(String message, boolean provisional, List<String> savedOn, Map<String, String> missing) {
     /**
-     * Creates a response with status 200, or 202 if the change is provisional.
+     * Creates a JSON response that consists of {@code body} plus the replication status of a change. The HTTP status is
+     * 200, or 202 if too few load balancers have stored the change so far.
      *
-     * @param body the other response fields, as a record or an {@code ObjectNode}. An {@code ObjectNode} is modified in
-     *     place
+     * @param body a record or an {@code ObjectNode}. An {@code ObjectNode} is modified in place
      */
     public static Reply of(Replication replication, Object body) {
         ObjectNode json = (ObjectNode) JsonBinding.STANDARD.toTree(body, Object.class);

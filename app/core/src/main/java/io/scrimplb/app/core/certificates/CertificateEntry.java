@@ -9,9 +9,10 @@ import java.util.Optional;
  *
  * @param name a file path or host name, for display. Must be unique within its source, and at most {@value
  *     #MAX_NAME_CHARACTERS} visible ASCII characters
- * @param certificate the certificate presented to clients, or empty if it is missing. After a failed update, this is
- *     the old certificate
- * @param problem what an operator should fix; must not contain secrets. The registry detects expiry by itself
+ * @param certificate the certificate presented to clients, or empty if there is none. If an attempt to replace a
+ *     certificate fails, the old one stays here
+ * @param problem what an operator should fix; must not contain secrets. There is no need to report an expired
+ *     certificate here, because the registry checks for that
  */
 public record CertificateEntry(String name, Optional<CertificateSpec> certificate, Optional<Problem> problem) {
     static final int MAX_NAME_CHARACTERS = 512;

@@ -54,8 +54,8 @@ public final class CertificateFileWatcher implements AutoCloseable {
             files.forEach(file -> next.put(file, watched.getOrDefault(file, new WatchedCertificate(file))));
             watched = next;
             poll(true);
-            // Poll even if no files are configured, because each poll also checks whether ACME certificates are about
-            // to expire.
+            // Start the timer even if there are no files to watch. The same timer logs the expiry warnings for all
+            // certificates, including those obtained through ACME.
             if (!polling) {
                 polling = true;
                 worker.every(interval, this::tick);
@@ -124,10 +124,10 @@ public final class CertificateFileWatcher implements AutoCloseable {
         }
 
         /**
-         * Reads the files.
+         * Reads the certificate's files. An unusable file may just be half written, so it is normally reported only if
+         * the next poll finds it unchanged.
          *
-         * @param atOnce whether to report unusable files immediately, as at startup, instead of waiting for the next
-         *     poll
+         * @param atOnce true to report it immediately instead, as at startup
          */
         void poll(boolean atOnce) {
             String seen;
@@ -165,7 +165,8 @@ public final class CertificateFileWatcher implements AutoCloseable {
                 // error and the same content.
                 seen += CertificateFileContent.read(file).fingerprint();
             } catch (CertificateFileException unreadable) {
-                // The files are unreadable, so only the error message can be compared.
+                // Unreadable files have no fingerprint, so compare only the error message with that of the previous
+                // poll.
             }
             if (seen.equals(judged)) {
                 return;

@@ -29,7 +29,10 @@ public final class CertificateRegistry {
      * then.
      */
     static final Duration NEAR_END = Duration.ofDays(14);
-    /** For short-lived certificates, the expiry warning starts when one fifth of the lifetime remains. */
+    /**
+     * A short-lived certificate could be within {@code NEAR_END} of expiry from the day it is issued. The expiry
+     * warning therefore never starts before the last fifth of a certificate's lifetime.
+     */
     private static final int NEAR_PART = 5;
 
     private static final String SELF_SIGNED = "self-signed";
@@ -71,8 +74,9 @@ public final class CertificateRegistry {
     }
 
     /**
-     * Replaces all entries from one certificate source. Then sorts the certificates from all sources again, so that
-     * expired certificates come last.
+     * Replaces all entries from one certificate source, and notifies the listener if the combined list of certificates
+     * has changed. That list has expired certificates last, so it can also change because a certificate from another
+     * source has expired.
      */
     public void replace(CertificateSource origin, List<CertificateEntry> now) {
         synchronized (lock) {
@@ -99,7 +103,10 @@ public final class CertificateRegistry {
         }
     }
 
-    /** Returns the status of all certificates, including missing ones. Certificates from files come first. */
+    /**
+     * Returns the status of all certificates, including those that are wanted but have not been loaded or issued.
+     * Certificates from files come first.
+     */
     public List<CertificateStatus> status() {
         Instant now = clock.instant();
         List<CertificateStatus> shown = new ArrayList<>();

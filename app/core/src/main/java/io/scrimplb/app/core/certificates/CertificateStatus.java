@@ -51,8 +51,8 @@ public record CertificateStatus(
     }
 
     /**
-     * Returns the certificate's problem, normally the same as {@link #fault}. If the certificate is still being ordered
-     * for the first time, returns just a notice.
+     * Returns the problem to display for this certificate. A certificate that is being ordered for the first time is
+     * expected to be missing, so it gets only an informational notice. Otherwise the result is that of {@link #fault}.
      */
     public Optional<Problem> problem() {
         return isBeingOrdered() ? Optional.ofNullable(sourceProblem) : fault();

@@ -14,10 +14,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Detects HTTPS hosts that no certificate file covers. Browsers refuse to connect to such hosts. Thread-safe.
+ * Detects HTTPS hosts that none of the operator's certificate files covers. Browsers refuse to connect to such hosts.
+ * Thread-safe.
  *
- * <p>The check runs only if there is at least one certificate file. Self-signed and automatic certificates are checked
- * elsewhere.
+ * <p>The check is meant for setups that rely on certificate files. It reports nothing if certificates are ordered
+ * automatically, or if there is no valid certificate file at all.
  */
 public final class MissingCertificates {
     /** Maximum number of hosts listed in one message. */

@@ -178,7 +178,8 @@ public final class AdminClient {
     /** Returns the error message to show the user for an unsuccessful reply. */
     public String refusal(Reply reply) {
         if (reply.status() == HttpURLConnection.HTTP_CONFLICT) {
-            // Omit the server's address from the message. A 409 is about the requested change, not about the server.
+            // A 409 explains what is wrong with the requested change. Show it as is, without the "ADDRESS refused the
+            // request" prefix that other errors get.
             return reply.text();
         }
         boolean withheld = reply.status() == HttpURLConnection.HTTP_UNAUTHORIZED && kind == Kind.GUESSED;
@@ -259,9 +260,9 @@ public final class AdminClient {
     /**
      * Returns a client for the Unix socket named in a 401 response. Requests on that socket need no token.
      *
-     * <p>Returns empty if the socket might belong to a different process. For example, the 401 may have come from a
-     * remote machine through an SSH tunnel. Two checks guard against this: a trusted user must own the TCP port, and
-     * the process behind the socket must have the same admin address.
+     * <p>The socket must belong to the process that sent the 401. That would not be so if, for example, the 401 came
+     * from a remote machine through an SSH tunnel. This method therefore returns empty unless a trusted local user owns
+     * the TCP port, and the socket's process has {@code asked} as its admin address.
      *
      * @param asked the TCP address that sent the response
      */

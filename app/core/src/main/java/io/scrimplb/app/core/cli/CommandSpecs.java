@@ -43,7 +43,10 @@ public final class CommandSpecs {
         return spec;
     }
 
-    /** Holds an action that is set later. picocli requires the action object when the command is created. */
+    /**
+     * A placeholder for a command's action. picocli needs an action object when the command is created, but the real
+     * action is supplied later, by {@code runs}. This object then delegates to it.
+     */
     private static final class Action implements Callable<Integer> {
         private @Nullable Callable<Integer> body;
 

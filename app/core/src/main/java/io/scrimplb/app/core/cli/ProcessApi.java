@@ -37,8 +37,8 @@ public final class ProcessApi {
     }
 
     /**
-     * Finds the process specified by the configuration. If no role is configured, the local load balancer is preferred
-     * over the local backend.
+     * Finds the running process that a command should talk to, based on the configuration. If this machine runs both a
+     * load balancer and a backend, and the configuration does not choose between them, the load balancer is used.
      */
     public static ProcessApi find(LoadedConfig loaded) {
         return one(ProcessSearch.of(loaded), "load balancer or backend");

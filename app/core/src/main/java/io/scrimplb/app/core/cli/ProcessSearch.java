@@ -23,13 +23,12 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * Finds the running processes that a CLI command should connect to. It tries, in order:
+ * Finds the running processes that a CLI command should connect to.
  *
- * <ol>
- * <li>Unix sockets in the state directories, matched by admin address and configuration file.
- * <li>The TCP address in {@code --admin-address}. This is the only address that is sent the admin token.
- * <li>If that flag is absent, the configured or default TCP address. Its listener must belong to a trusted user.
- * </ol>
+ * <p>It first tries the Unix sockets in the state directories, looking for a process with a matching admin address and
+ * configuration file. Failing that, it tries TCP. An address given with {@code --admin-address} is trusted and receives
+ * the admin token. Without that flag, it tries the configured or default address. Any program could be listening there,
+ * so no token is sent and the listening process must belong to a trusted user.
  */
 public final class ProcessSearch {
 
@@ -77,7 +76,8 @@ public final class ProcessSearch {
                         new Found(one.role(), one.client(), one.socket().description())));
         if (found.isEmpty()) {
             if (isNamed()) {
-                // The user specified an address, so do not report the stale sockets of other processes.
+                // Forget the failed attempts on local admin sockets. The user asked for a specific address, so they
+                // would be irrelevant in an error message.
                 misses.clear();
             }
             findAddresses(roles, running);
@@ -132,8 +132,9 @@ public final class ProcessSearch {
                 file.filter(path -> !ConfigLoader.SEARCH_PATH.contains(path)).isPresent();
         Predicate<Candidate> otherBackend =
                 one -> fileNamed && one.role() == Role.BACKEND && one.socket().hasFile();
-        // Try these rules in order until one finds a process. The third rule matches by file alone, in case the user
-        // edited the admin address after starting the process.
+        // Use the first of these rules that matches any process. The best match has both our admin address and our
+        // configuration file. The third rule needs only the same file, because the address in it may have been edited
+        // since the process started.
         List<Predicate<Candidate>> rules = List.of(
                 sameAddress.and(sameFile),
                 sameAddress.and(one -> !admin.off() || isNamed() || !otherBackend.test(one)),
@@ -151,8 +152,9 @@ public final class ProcessSearch {
                 roles.stream().flatMap(role -> directories.apply(role).stream()).toList());
         for (Role role : admin.address().isPresent() ? roles.subList(0, 1) : roles) {
             admin.addressFor(role)
-                    // Skip the addresses of processes that were already ruled out. For example, another backend may be
-                    // using the default address.
+                    // Skip a TCP address that belongs to a process whose Unix socket we have already found and
+                    // rejected. For example, the default address may be in use by a different backend than the one we
+                    // want.
                     .filter(address ->
                             others.stream().noneMatch(other -> other.socket().hasAddress(address.toString())))
                     .map(address -> isNamed()
@@ -168,8 +170,9 @@ public final class ProcessSearch {
     }
 
     /**
-     * Returns whether the user chose a process by giving its admin address on the command line. An address in a file or
-     * environment variable does not count, because it only tells a process where to listen.
+     * Returns whether {@code admin-address} was given on the command line, which means that the user wants to contact
+     * exactly that address. In a file or environment variable, the same setting is meant for the server and expresses
+     * no such choice.
      */
     private boolean isNamed() {
         return loaded.values().stream()

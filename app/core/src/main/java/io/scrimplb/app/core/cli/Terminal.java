@@ -120,9 +120,10 @@ public final class Terminal implements AutoCloseable {
     }
 
     /**
-     * Waits for a key press.
+     * Waits for a key press, a change of the terminal size, or the timeout, whichever comes first.
      *
-     * @return the key, or {@link #RESIZED} if the wait timed out or the terminal was resized
+     * @return the key, or {@link #RESIZED} if no key was pressed. The result does not distinguish a resize from a
+     *     timeout
      */
     public char key(long millis) throws InterruptedException {
         Character key = keys.poll(millis, TimeUnit.MILLISECONDS);

@@ -17,8 +17,9 @@ import java.util.Set;
  * Checks who owns a process before the CLI talks to it. This stops other local users from impersonating a load
  * balancer.
  *
- * <p>The trusted users are the current user, root, and the state directory's owner (normally the service account). A
- * state directory in a world-writable location such as {@code /tmp} confers no trust.
+ * <p>The trusted users are the current user, root, and the state directory's owner (normally the service account). That
+ * owner does not count if the directory is in a world-writable location such as {@code /tmp}, where anyone could have
+ * created it.
  */
 record TrustedUsers(List<Path> stateDirectories) {
 
@@ -30,8 +31,8 @@ record TrustedUsers(List<Path> stateDirectories) {
     }
 
     /**
-     * Throws unless the listener at the given local address belongs to a trusted user. The owner can be determined only
-     * on Linux.
+     * Throws unless the process listening at the given local address belongs to a trusted user. On systems other than
+     * Linux, the owner cannot be determined and the check always passes.
      */
     void checkListener(InetSocketAddress address) throws IOException {
         List<SocketTable.Entry> listeners = SocketTable.listeners(address);
@@ -62,8 +63,8 @@ record TrustedUsers(List<Path> stateDirectories) {
     }
 
     /**
-     * Returns false if an untrusted user could have created {@code path} or one of its parents. For example, {@code
-     * /tmp} is world-writable, so {@code /tmp/scrimp} must belong to root or the current user.
+     * Returns whether {@code path} and its ancestors are safe from having been planted by another user. Any of them
+     * that lies in a group- or world-writable directory, such as {@code /tmp}, must belong to root or the current user.
      */
     private static boolean isProtected(Path path) throws IOException {
         Path parent = path.getParent();

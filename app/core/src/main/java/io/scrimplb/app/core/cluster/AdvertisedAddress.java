@@ -8,14 +8,15 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * Chooses which of this host's addresses to advertise to other members. The choice normally changes only when the host
- * loses the address, so adding a VPN or container bridge has no effect. Not thread-safe.
+ * Chooses which of this host's addresses to advertise to other members. It prefers the source address of the default
+ * route. Once it has that address, it keeps it until the host loses it, so adding a VPN or container bridge later has
+ * no effect. Not thread-safe.
  */
 public final class AdvertisedAddress {
     /**
-     * How long to wait for a lost address to come back, for example during a network restart. During the wait, a
-     * replacement address must be on the default route. After the wait, any usable address is accepted, even a
-     * container bridge's address.
+     * For this long after the host loses the advertised address, we accept only the source address of the default route
+     * as a replacement. After that, any usable address will do. The delay keeps a brief network restart from moving us
+     * to a poor choice, such as a container bridge's address.
      */
     static final Duration PATIENCE = Duration.ofSeconds(10);
 
@@ -24,7 +25,8 @@ public final class AdvertisedAddress {
     private final Supplier<Optional<InetAddress>> search;
     private InetAddress current;
     /**
-     * Whether the search for a better address is over. The search ends once the default route uses the current address.
+     * Whether we have stopped looking for a better address to advertise. The best one is the source address of the
+     * host's default route, so we stop once we have that.
      */
     private boolean settled;
     /** The time at which the current address disappeared from the host, or 0 while it is present. */

@@ -36,8 +36,8 @@ public record ClusterAddress(
     private static final String EVERY_IPV4 = "0.0.0.0";
     private static final String EVERY_IPV6 = "::";
     /**
-     * The resolvers that read the address from this host's network interfaces. The {@code interface:NAME} resolver is
-     * matched separately, by its prefix.
+     * The names of the address resolvers that read this host's network interfaces. Resolvers of the form {@code
+     * interface:NAME} do so too, but cannot be listed here because NAME varies.
      */
     private static final Set<String> OF_INTERFACES = Set.of("auto", "ipv4", "ipv6");
 
@@ -99,8 +99,8 @@ public record ClusterAddress(
     }
 
     /**
-     * Formats an address for a backend's announcement. Returns null if the backend's join token does not allow the
-     * address. In that case, load balancers use the source address of the backend's connection.
+     * Returns the address as text for a backend to announce, or null if its join token does not permit announcing that
+     * address. If a backend announces no address, load balancers use the address from which it connected.
      */
     public static @Nullable String announced(ClusterConfig config, InetAddress address) {
         Claims claims = ClusterSetup.claims(config);
@@ -138,8 +138,8 @@ public record ClusterAddress(
     private static InetAddress resolve(String resolver, Role role) throws StartException {
         try {
             InetAddress found = AddressResolver.parse(resolver).resolve();
-            // Only load balancers warn about a loopback address here. Backends report the missing network address
-            // elsewhere.
+            // Warn that other machines cannot reach a loopback address. Skip the warning on a backend, which has a
+            // separate check for this problem.
             if (found.isLoopbackAddress() && role == Role.LOAD_BALANCER) {
                 log.warn(
                         "address detection (resolver {}) found only {}, so members on other machines cannot reach"

@@ -99,14 +99,16 @@ public final class ClusterBootstrap {
     }
 
     /**
-     * Returns whether this load balancer has previously run without a cluster secret. If so, backends on other machines
-     * may have joined without a secret, and generating one now could lock them out.
+     * Returns whether this load balancer's previous run had no cluster secret. A load balancer without a secret
+     * normally generates one at startup. In this case, doing so could lock out existing backends, which have no secret
+     * either.
      */
     private static boolean hasRunOpen(LoadedConfig loaded, List<SavedCredential> saved) {
         var files = new StateDirectory(loaded.config().loadBalancer().tls().statePath()).below(SavedStates.DIRECTORY);
         try {
-            // The saved "cluster" value is a hash of the previous run's cluster name and secret. We have no secret, so
-            // if our hash matches, the previous run had none either.
+            // The file's "cluster" field is a hash of the cluster name and secret that the previous run used. The
+            // current configuration has no secret, so if it yields the same hash, the previous run had no secret
+            // either.
             String mark = new JsonTrees()
                     .readTree(files.read("backends.json").orElse("{}"))
                     .path("cluster")
@@ -171,8 +173,8 @@ public final class ClusterBootstrap {
     }
 
     /**
-     * Issues a credential for a backend on this load balancer's machine. This avoids giving the backend the cluster
-     * secret. The two share a credential id, so they are revoked together.
+     * Issues a credential for a backend on this load balancer's machine, so that the backend does not need the cluster
+     * secret. The credential has the same id as the load balancer's own, so revoking either revokes both.
      */
     private static SavedCredential asBackend(SavedCredential loadBalancer) throws StartException {
         MachineKey machine = loadBalancer.key().orElseThrow();
@@ -264,8 +266,9 @@ public final class ClusterBootstrap {
     }
 
     /**
-     * Sends the invitation to each address in turn, repeating until a load balancer responds. One refusal does not end
-     * the search, because a load balancer that is cut off from the others may not have heard of the invitation.
+     * Presents the invitation to each address in turn, and returns the first acceptance. If a load balancer refuses,
+     * the remaining addresses are still tried, because it may be cut off from the one that issued the invitation. If no
+     * address responds at all, the whole list is tried again.
      */
     private static Enrollment.Answer askUntilAnswered(
             Invitation invitation, List<Seed> addresses, Role role, MachineKey key) throws StartException {

@@ -35,7 +35,8 @@ import org.slf4j.LoggerFactory;
  */
 public final class ClusterIdentity {
     /**
-     * Maximum number of secrets that a load balancer keeps. A machine that has missed more rotations needs a new
+     * Maximum number of past and current cluster secrets that a load balancer keeps. Past secrets let it recognize a
+     * machine that was offline while the secret was rotated. If that machine's secret has been dropped, it needs a new
      * invitation.
      */
     static final int MAX_SECRETS = 64;
@@ -94,8 +95,8 @@ public final class ClusterIdentity {
                                 .isPresent())
                 .findFirst()
                 .orElse(SavedCredential.of(origin, cluster.name()));
-        // A backend that shares a machine with a load balancer gets a new certificate at every start. Use the new
-        // certificate, because the saved one may be signed with an old cluster secret.
+        // A backend on the same machine as a load balancer is given a fresh join token at every start. Prefer it to the
+        // saved token, which may have been signed with an old cluster secret.
         saved = cluster.joinToken()
                 .filter(token -> token.grant().isOfMachine())
                 .map(saved::withToken)
@@ -131,11 +132,11 @@ public final class ClusterIdentity {
     }
 
     /**
-     * Returns the fully trusted cluster secrets. Certificates and tokens signed with these secrets are valid even if
-     * the cluster has no record of them.
+     * Returns the cluster secrets whose signature alone makes a certificate or token valid, without any record that the
+     * cluster issued it.
      *
-     * <p>The current secret comes first. If the configuration specifies a previous secret, that secret is trusted until
-     * the next rotation.
+     * <p>The first is the current secret. It is followed by the previous secret named in the configuration, if any,
+     * unless the secret has since been rotated to one other than the configured one.
      */
     public List<ClusterSecret> accepted() {
         Optional<ClusterSecret> previous =
@@ -289,8 +290,8 @@ public final class ClusterIdentity {
         if (secrets.isEmpty() || secrets().contains(secrets.get(secrets.size() - 1))) {
             return false;
         }
-        // A backend keeps only two secrets: the newest and its original one. The original is kept because the backend's
-        // configuration may still contain it.
+        // A backend keeps only two secrets: the newest and its original one. Its configuration may still name the
+        // original, and at startup the configured secret is used to find this saved credential.
         save(saved.withSecrets(
                 role == Role.BACKEND ? List.of(secrets().get(0), secrets.get(secrets.size() - 1)) : secrets));
         use(saved);
@@ -331,8 +332,9 @@ public final class ClusterIdentity {
             Problem problem = CoreProblem.CREDENTIAL_NOT_SAVED.of(directory.path(), IoErrorText.text(e));
             log.warn("{}", problem.sentence());
             unsaved = true;
-            // Report a problem only if this member needs the file to rejoin after a restart. The file is needed if it
-            // holds a rotated secret or the load balancers' addresses.
+            // The failure is always logged, but is listed as a problem only if the configuration alone would not let
+            // this member rejoin after a restart. That is so if the secret has been rotated, or if the member relies on
+            // saved addresses to find the load balancers.
             problems.set(secrets().size() > 1 || remembersLoadBalancers() ? List.of(problem) : List.of());
         }
     }

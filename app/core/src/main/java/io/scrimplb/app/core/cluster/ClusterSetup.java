@@ -97,11 +97,9 @@ public final class ClusterSetup {
     }
 
     /**
-     * Returns the generator for the endpoint IDs that appear in cookies. The IDs are the same throughout the cluster,
-     * so a cookie works on every load balancer.
-     *
-     * <p>Visitors can see the IDs. To protect the cluster secret, the generator uses a derived key instead of the
-     * secret itself.
+     * Returns the generator for the endpoint IDs that appear in cookies. Its key comes from the cluster secret, so all
+     * load balancers generate the same IDs and accept each other's cookies. Because visitors can see the IDs, the key
+     * is a derived one rather than the secret itself.
      */
     public static EndpointTokens endpointTokens(ClusterConfig config) {
         return config.secret()
@@ -110,8 +108,8 @@ public final class ClusterSetup {
     }
 
     /**
-     * Returns the fingerprint that identifies this cluster in state files. To protect the cluster secret from guessing,
-     * the fingerprint includes only 16 bits of the secret's hash.
+     * Returns the fingerprint that identifies this cluster in state files. It includes only 16 bits of a hash of the
+     * cluster secret, which is too little for someone who reads the files to confirm a guessed secret.
      */
     public static ClusterMark mark(ClusterConfig config) {
         return new ClusterMark(

@@ -24,13 +24,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Requests a fresh credential for this member from a load balancer. Thread-safe.
+ * Asks a load balancer for a new credential, with which this member authenticates to the cluster. Thread-safe.
  *
- * <p>Renewal is triggered when a load balancer uses a cluster secret that this member does not know. The secret has
- * then probably been rotated.
+ * <p>Credentials are issued under the cluster secret, so they must be renewed when the secret is rotated. This member
+ * assumes a rotation when it meets a load balancer that uses an unknown secret.
  *
- * <p>A backend with a join token also requests its own credential right after joining. It renews the credential daily,
- * to remain on the cluster's list of machines.
+ * <p>A join token can be shared by many backends. A backend that joins with one immediately requests an individual
+ * credential. It renews that credential daily, so that its entry in the cluster's list of machines does not expire.
  */
 public final class CredentialRenewal implements AutoCloseable {
     static final Duration REGULARLY = Duration.ofDays(1);
@@ -43,7 +43,10 @@ public final class CredentialRenewal implements AutoCloseable {
     private final Consumer<Set<String>> revoked;
     private final Worker worker = Worker.named("credential");
 
-    /** Addresses with a renewal request that is in progress or was recently refused. */
+    /**
+     * The load balancers that are being asked for a new credential or have just been asked. Prevents rapidly repeated
+     * requests to the same address.
+     */
     private final Set<InetSocketAddress> asking = ConcurrentHashMap.newKeySet();
 
     private volatile @Nullable Membership cluster;

@@ -21,14 +21,15 @@ import org.jspecify.annotations.Nullable;
 /**
  * A JSON request in which a machine asks a load balancer to issue or renew its credential.
  *
- * <p>Two keys are involved. The <em>machine key</em> identifies the machine in the credential. The <em>connection
- * key</em> authenticates the request. A new machine takes the connection key from its invitation or join token. For a
- * renewal, the two keys are the same.
+ * <p>The credential is issued for the machine's own key. To renew it, the machine authenticates the connection with
+ * that key. A new machine's key is not trusted yet, so it authenticates the connection with the key from its invitation
+ * or join token instead.
  *
  * @param role the machine's role
  * @param host the machine's host name
- * @param publicKey the machine key
- * @param proof proves possession of the machine key, and is tied to the connection key; see {@link MachineKey#proofFor}
+ * @param publicKey the public half of the machine's own key
+ * @param proof proves that the machine has the private half. It is valid only together with the key that authenticated
+ *     the connection; see {@link MachineKey#proofFor}
  */
 public record Enrollment(
         Role role, String host, @JsonProperty("key") String publicKey, String proof) {
@@ -54,19 +55,22 @@ public record Enrollment(
     }
 
     /**
-     * The JSON form of a refusal.
+     * The JSON field by which a response reports that the enrollment was refused.
      *
-     * @param refused the reason, or null if the response is not a refusal
+     * @param refused the reason for the refusal. A successful response lacks this field, so parsing it as this type
+     *     yields null
      */
     private record Refusal(@Nullable String refused) {}
 
     /**
-     * The response to a successful enrollment.
+     * The response to a successful enrollment. The member receives either a certificate of its own or the cluster
+     * secrets.
      *
-     * @param name the name from the invitation, or empty to use the host name
-     * @param certificate the member's new certificate; empty if the member gets the cluster secret instead
-     * @param secrets the cluster secrets, ending with the current one; empty for a backend that uses a token
-     * @param revoked the IDs of revoked credentials. Backends are told only about revoked load balancers
+     * @param name the member name specified in the invitation, or empty to use the host name
+     * @param certificate the member's new certificate; empty if it receives the secrets
+     * @param secrets the cluster secrets, ending with the current one; empty if the member receives a certificate
+     * @param revoked the IDs of revoked credentials. In a response to a backend, only the credentials of load balancers
+     *     are listed
      */
     public record Answer(
             String cluster,

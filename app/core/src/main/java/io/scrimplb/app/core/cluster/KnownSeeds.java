@@ -14,8 +14,8 @@ import java.util.function.Supplier;
 /**
  * Extends the configured seeds (load balancer addresses) with the load balancers that this member has seen before.
  *
- * <p>Without a cluster secret, a load balancer listens only on its private address. To make {@code --join localhost}
- * work anyway, each loopback seed is supplemented with this machine's private address.
+ * <p>For each loopback seed, it also adds this machine's private network address. Otherwise {@code --join localhost}
+ * would fail in a cluster without a secret, where a load balancer listens on that address and not on loopback.
  */
 public final class KnownSeeds implements SeedProvider {
     private static final Set<String> LOOPBACK = Set.of("localhost", "127.0.0.1", "::1");
@@ -56,8 +56,9 @@ public final class KnownSeeds implements SeedProvider {
     }
 
     /**
-     * Returns whether the seed configuration shows that the cluster spans several machines. Always returns false if the
-     * seeds come from a file.
+     * Returns whether the seed configuration suggests that the cluster spans several machines. That is the case if the
+     * seeds come from a remote service, or if a manually listed seed is not a loopback address. The contents of a seed
+     * file are not examined.
      */
     boolean hasOtherHosts() {
         try {

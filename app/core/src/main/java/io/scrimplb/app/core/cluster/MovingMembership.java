@@ -168,11 +168,12 @@ public final class MovingMembership implements Membership {
     }
 
     /**
-     * Forwards the watchdog's liveness checks to the current membership thread.
+     * Forwards the watchdog's test tasks to the current membership thread. The watchdog reports the thread as stuck if
+     * such a task never runs.
      *
-     * <p>Rejoining at a new address replaces the thread. No check may be lost in the process, or the watchdog would
-     * report a stuck thread. While there is no thread, checks run directly on the caller. The last check is repeated
-     * once the new thread exists.
+     * <p>Rejoining at a new address replaces the thread, which must not cause a false alarm. While there is no thread,
+     * tasks therefore run on the caller. The last task is also resubmitted to the new thread, in case the old one ended
+     * without running it.
      */
     private final class FollowingThread implements Executor {
         private final int index;

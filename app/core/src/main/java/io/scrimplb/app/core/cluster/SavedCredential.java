@@ -25,18 +25,19 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * The data that a machine keeps in its state directory to rejoin its cluster. Each invitation, token or secret gets its
- * own file, so starting with a wrong credential cannot overwrite a good one.
+ * The data that a machine keeps in its state directory to rejoin its cluster. A machine is started with an invitation,
+ * a token or a secret. The file is named after that credential, so starting with a wrong one cannot overwrite the data
+ * saved for the right one.
  *
  * @param origin the id of the invitation, token or secret used to join; {@value #GENERATED} if the machine generated
  *     the secret
  * @param name the name assigned by the invitation, or empty to use the host name
- * @param secrets the secrets from oldest to current. Empty if the machine uses a token, or if the configured secret is
- *     still current
+ * @param secrets the cluster secrets from oldest to current. Empty if none need saving, because the machine uses a
+ *     token or its configuration already has the current secret
  * @param token the credential of an enrolled backend
  * @param key the machine key of a load balancer
  * @param addresses the load balancer addresses, most recent first. Empty if the configuration supplies the addresses
- * @param local this load balancer's address for backends on the same machine
+ * @param local the address at which backends on the same machine reach this load balancer
  */
 record SavedCredential(
         String origin,
@@ -167,8 +168,8 @@ record SavedCredential(
     void write(StateDirectory directory) throws IOException {
         String text = BINDING.toText(this);
         try {
-            // Write even if nothing changed, to update the modification time. At startup, the newest credential file
-            // takes precedence.
+            // The directory may hold several credential files, and startup prefers the most recently modified one. So
+            // write this file even if its content is unchanged.
             directory.write(origin + ENDING, text);
         } catch (IOException e) {
             if (!isIn(directory, text)) {

@@ -11,10 +11,13 @@ import java.util.stream.Stream;
  * The directories to which an application's files and sockets are confined. A symbolic link can appear at any time, so
  * a path is checked both when the configuration is read and whenever the path is used.
  *
- * @param only the allowed absolute paths, or empty for no restriction
- * @param configured the value of {@code allowed-dirs}. With {@code follow-links: true}, links may lead into these
- *     directories. Links are restricted even if {@code only} is empty, because someone other than the operator may
- *     create them
+ * <p>There are two separate limits: one on the paths that an application's definition names, and one on the symbolic
+ * links found below those paths. Even a path chosen by the operator needs the second limit, because someone else may
+ * create links there.
+ *
+ * @param only the absolute paths within which a definition's paths must lie, or empty if it may name any path
+ * @param configured the value of {@code allowed-dirs}: the directories into which links may lead with {@code
+ *     follow-links: true}
  */
 public record AllowedDirs(Optional<List<Path>> only, List<Path> configured) {
 
@@ -22,9 +25,10 @@ public record AllowedDirs(Optional<List<Path>> only, List<Path> configured) {
     public static final AllowedDirs ANY = unrestricted(List.of());
 
     /**
-     * Returns an instance that allows every path.
+     * Returns an instance that lets an application's definition name any path. Symbolic links found below that path are
+     * subject to a separate limit.
      *
-     * @param configured the value of {@code allowed-dirs}, which still restricts symbolic links
+     * @param configured the value of {@code allowed-dirs}: the directories into which such links may lead
      */
     public static AllowedDirs unrestricted(List<Path> configured) {
         return new AllowedDirs(Optional.empty(), List.copyOf(configured));
@@ -35,11 +39,12 @@ public record AllowedDirs(Optional<List<Path>> only, List<Path> configured) {
     }
 
     /**
-     * Returns a copy with one more allowed path, chosen by the operator.
+     * Returns an instance that also allows the given path, which the operator has chosen.
      *
-     * <p>A path inside an allowed directory is not added, because symbolic links in the list itself are trusted.
-     * Suppose that the list held both {@code /srv} and {@code /srv/site}. Anyone who can write to {@code /srv} could
-     * then gain access to {@code /etc}, by turning {@code /srv/site} into a link.
+     * <p>If the path is already inside an allowed directory, the list is left unchanged. Adding it would be unsafe,
+     * because a listed path that is a symbolic link makes its target allowed too. If both {@code /srv} and {@code
+     * /srv/site} were listed, anyone who can write to {@code /srv} could gain access to {@code /etc} by turning {@code
+     * /srv/site} into a link to it.
      */
     AllowedDirs with(Path named) {
         return only.filter(
@@ -52,9 +57,10 @@ public record AllowedDirs(Optional<List<Path>> only, List<Path> configured) {
     }
 
     /**
-     * Returns the restriction for an application's storage directory. If the path {@code named} is inside
-     * {@code allowed-dirs}, its real path must be inside too. Otherwise, the application could escape by replacing the
-     * directory with a symbolic link.
+     * Returns the directories to which an application's storage directory, {@code named}, is confined. This is normally
+     * the same as for its other paths. But even if those are unrestricted, a storage directory configured inside {@code
+     * allowed-dirs} must stay there once symbolic links are resolved. Otherwise, the application could reach other
+     * files by replacing the directory with a link.
      */
     public AllowedDirs forStorage(Path named) {
         return only.isEmpty() && configured.stream().anyMatch(named::startsWith) ? of(configured) : this;
@@ -69,8 +75,8 @@ public record AllowedDirs(Optional<List<Path>> only, List<Path> configured) {
     }
 
     /**
-     * Finds which of the allowed directories contains {@code real}. If all paths are allowed, returns {@code real}
-     * itself.
+     * Returns the allowed directory that contains {@code real}. An unrestricted instance has no list of directories to
+     * search, and returns {@code real} itself.
      *
      * @param real a path without symbolic links
      * @throws FileSystemException if the path is outside all allowed directories

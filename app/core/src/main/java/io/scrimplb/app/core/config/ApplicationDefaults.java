@@ -29,14 +29,14 @@ import org.jspecify.annotations.Nullable;
  * sources that sets it:
  *
  * <ol>
- * <li>the operator's document for the application
+ * <li>the operator's overrides for this application
  * <li>the application itself
- * <li>the operator's document for all applications
+ * <li>the operator's overrides for all applications
  * <li>the load balancer's configuration file
  * <li>the built-in default
  * </ol>
  *
- * <p>Filters are not overridden but concatenated, starting from the bottom of the list.
+ * <p>Filters are the exception: those of all sources are concatenated, in order from source 5 to source 1.
  *
  * <p>An application's own settings may come from an untrusted backend, so every value is validated against the
  * configuration schema.
@@ -137,8 +137,9 @@ public final class ApplicationDefaults {
     }
 
     /**
-     * Returns the application settings to announce to the parent load balancers in a tree. The result omits built-in
-     * defaults. It also omits settings that must be applied only once per request.
+     * Returns the application settings to announce to the parent load balancers, which forward requests to this one.
+     * Built-in defaults are omitted. So are settings that would wrongly take effect twice if both load balancers
+     * applied them to a request.
      *
      * @param own the application's own settings as a JSON object, or null if it has none
      * @return a JSON object, or empty if nothing is set
@@ -186,8 +187,9 @@ public final class ApplicationDefaults {
         boolean readable = complete && above.complete();
         if (own != null) {
             ProblemList problems = new ProblemList();
-            // Lift the parser's limits for long settings, which may contain error pages. This is safe: settings from a
-            // backend were size-checked on arrival, and all other settings come from the operator.
+            // Settings that embed error pages can exceed the parser's usual limits, so parse long settings without
+            // limits. This is safe: settings from a backend were size-checked on arrival, and all others come from the
+            // operator.
             DocumentParser parser = own.length() > WireLimits.SETTINGS_CHARS
                     ? DocumentParser.unlimited("settings", problems)
                     : new DocumentParser("settings", problems);

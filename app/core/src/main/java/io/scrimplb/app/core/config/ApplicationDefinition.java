@@ -17,16 +17,17 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An application's configuration on this machine, including details that are not announced.
+ * An application's configuration on this machine, including details that are not sent to other cluster members.
  *
- * <p>A backend has one definition per endpoint, so names can repeat. A load balancer has one definition per entry of
- * {@code static-backends}.
+ * <p>On a backend, each endpoint of an application has its own definition, so several definitions can have the same
+ * name. On a load balancer, each entry of {@code static-backends} has one definition.
  *
  * @param application the part that is announced to load balancers
  * @param local the directory or Unix socket to serve, if any. The constructor adds its {@linkplain LocalTarget#content
  *     description} to {@code application}
  * @param sleep the settings for stopping the application when idle; empty to keep it running
- * @param addresses the addresses of a static backend; empty if requests are handled locally or by a filter
+ * @param addresses the addresses to which a {@code static-backends} entry forwards requests. Empty if it needs none,
+ *     because {@code local} or a filter produces the responses
  */
 public record ApplicationDefinition(
         Application application, Optional<LocalTarget> local, Optional<SleepConfig> sleep, List<HostPort> addresses) {
@@ -82,17 +83,18 @@ public record ApplicationDefinition(
     }
 
     /**
-     * Returns a placeholder for an unusable definition. The placeholder serves nothing. It only occupies the routes, so
-     * that requests cannot reach another application. See {@link Application#closed}.
+     * Returns a placeholder to use in place of this definition when it is unusable. The placeholder keeps the same
+     * routes but serves nothing, so that requests meant for this application do not fall through to another one. See
+     * {@link Application#closed}.
      */
     public ApplicationDefinition closed() {
         return at(Application.NO_PORT, application.closed(0).endpoint());
     }
 
     /**
-     * Returns the definition to use when {@code next} replaces this static backend. Protective settings of the old
-     * definition, such as access filters and HSTS, are carried over, so that the replacement does not expose the
-     * application.
+     * Returns {@code next}, which is about to replace this definition, with this definition's protective settings
+     * added. Examples are access filters and HSTS. A replacement that omits them would otherwise leave the application
+     * unprotected.
      */
     public ApplicationDefinition replacedBy(ApplicationDefinition next) {
         Mapping settings = SettingsLayers.replace(next.settings(), settings());

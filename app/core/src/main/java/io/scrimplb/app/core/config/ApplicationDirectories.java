@@ -8,11 +8,11 @@ import java.nio.file.Files;
 import java.util.Optional;
 
 /**
- * Chooses the directory for an application's file.
+ * Chooses the directory for an application's configuration file.
  *
  * <p>New files normally go to {@code application-config-dir}. If that directory is missing or read-only, they go to a
- * private directory under the state directory. The private directory is also used for applications that refer to paths
- * outside {@code allowed-dirs}.
+ * private directory under the state directory. Files in the private directory are exempt from the {@code allowed-dirs}
+ * restriction, so a file also goes there if it needs that exemption.
  *
  * @param common the {@code application-config-dir}
  * @param own the private directory; empty if the process has no state directory
@@ -43,10 +43,11 @@ public record ApplicationDirectories(Optional<ApplicationDirectory> common, Opti
     }
 
     /**
-     * Relocates an invalid file to the private application directory if that makes the file valid. The private
+     * Chooses the private application directory for a file that fails validation where it is but would pass there. That
      * directory has fewer restrictions; for example, {@code allowed-dirs} does not apply. Nothing is written to disk.
      *
-     * @return the relocated file, or else the original
+     * @return a copy of {@code file} with a path in the private directory, or {@code file} itself if that is
+     *     unnecessary or would not help
      */
     public ApplicationFile privateIfNecessary(ApplicationFile file, String name) {
         if (file.errors().isEmpty() || own.isEmpty()) {

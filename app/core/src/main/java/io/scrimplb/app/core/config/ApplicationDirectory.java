@@ -76,8 +76,8 @@ public final class ApplicationDirectory {
     }
 
     /**
-     * Creates an instance. Pass {@link AllowedDirs#ANY} only for a directory that is writable solely by the user
-     * running this process.
+     * Creates an instance. {@link AllowedDirs#ANY} lets application files serve any directory or Unix socket. Pass it
+     * only if no other user can write to {@code directory}.
      */
     public ApplicationDirectory(Path directory, AllowedDirs allowed, List<String> allowedUnits) {
         this.allowedUnits = List.copyOf(allowedUnits);
@@ -88,11 +88,13 @@ public final class ApplicationDirectory {
     /**
      * The result of reading all files in the directory.
      *
-     * @param applications one definition per endpoint, ordered by file name
+     * @param applications the definitions, ordered by file name. An application with several endpoints has a definition
+     *     for each
      * @param problems the errors found, including references to missing error pages
      * @param warnings one-line warnings
      * @param outdated the applications that are still served despite a problem in their file, grouped by file
-     * @param closed placeholders for the skipped applications; see {@link ApplicationDefinition#closed}
+     * @param closed placeholders that occupy the routes of unusable applications, so that their requests cannot reach
+     *     another application; see {@link ApplicationDefinition#closed}
      * @param files maps each application name to its file
      */
     public record Reading(
@@ -122,13 +124,14 @@ public final class ApplicationDirectory {
     }
 
     /**
-     * The result of reading one application file. An invalid file yields no applications. A missing error page is
-     * reported, but does not make the file invalid.
+     * The result of reading one application file.
      *
      * @param text the file's text; empty if the file could not be read
-     * @param named the referenced files, such as error pages and CA certificates
-     * @param closed placeholder applications, used if the file is invalid. They occupy the file's routes so that
-     *     requests cannot fall through to other applications
+     * @param named the files that it refers to, such as error pages and CA certificates
+     * @param applications the applications that it defines; empty if the file is invalid
+     * @param problems the problems found, including those that leave the file valid, such as a missing error page
+     * @param closed if the file is invalid, placeholders that occupy its routes, so that requests cannot fall through
+     *     to other applications
      */
     record FileReading(
             Path file,
@@ -202,10 +205,9 @@ public final class ApplicationDirectory {
     }
 
     /**
-     * Returns the file that defines the named application. Each call reads the files from disk.
-     *
-     * <p>Valid files are preferred. An invalid file matches if its name or content suggests that it belongs to the
-     * application.
+     * Returns the file that defines the named application. If no file contains a valid definition, returns an invalid
+     * file whose name or content shows that it was meant to define the application. Each call reads the files from
+     * disk.
      */
     public Optional<ApplicationFile> find(String name) {
         Optional<ApplicationFile> invalid = Optional.empty();
@@ -228,8 +230,8 @@ public final class ApplicationDirectory {
     }
 
     /**
-     * Chooses an unused file name for a new application and returns an empty file with that name. Nothing is written to
-     * disk.
+     * Returns an empty, in-memory {@code ApplicationFile} for a new application, with a file name that is not yet in
+     * use.
      */
     public ApplicationFile create(String name) {
         String stem = defaultName(Path.of(name + ".yaml")).isPresent() ? name : "application-" + name;
@@ -291,7 +293,8 @@ public final class ApplicationDirectory {
         long bytes = 0;
         for (Map.Entry<String, Path> file : List.copyOf(files.entrySet())) {
             long size = Files.isRegularFile(file.getValue()) ? Files.size(file.getValue()) : 0;
-            // Leave an oversized file out of the total. It is rejected later, when it is read.
+            // A file above the per-file limit will be rejected anyway, so do not let it use up the limit for all files
+            // together.
             bytes += size > MAX_FILE_BYTES ? 0 : size;
             if (bytes > MAX_BYTES) {
                 files.remove(file.getKey());
@@ -412,8 +415,9 @@ public final class ApplicationDirectory {
     }
 
     /**
-     * Returns the type used to parse a setting. For {@code ca}, whose value is a file path, the error messages are
-     * deliberately vague. Otherwise an application's author could use the errors to learn about files on this host.
+     * Returns the type used to parse a setting in an application file. This is the key's own type, except for {@code
+     * ca}, which names a file on this host. That key gets a type with deliberately vague error messages, so that the
+     * application's author cannot use them to probe the host's files.
      */
     private static ValueType<?> typeOf(Key<?> key, Values siblings) {
         return key.name().equals(ApplicationSchema.CA.name()) ? PemTypes.GUARDED_AUTHORITIES : key.type();

@@ -113,11 +113,11 @@ public final class ApplicationFile {
     /**
      * Returns a copy of this file with some of an application's settings changed.
      *
-     * <p>If the application has several entries (one per endpoint), all are updated. Per-endpoint settings such as the
-     * port cannot then be changed.
+     * <p>If the file has several entries for the application (one per endpoint), the same change is made to each. It is
+     * therefore an error to change a setting that differs between them, such as the port.
      *
      * @param flag the application's name and new values, from the command line
-     * @param settings more new values, which take precedence. A null value removes the setting
+     * @param settings further new values, which override those in {@code flag}. A null value removes the setting
      * @throws IllegalArgumentException if the change is not possible
      */
     public ApplicationFile with(ApplicationFlag flag, ObjectNode settings) throws UneditableException {
@@ -269,8 +269,8 @@ public final class ApplicationFile {
             throw new IOException("it is a symbolic link, so edit its target instead");
         } else {
             try (var replacement = new FileReplacement(path(), "")) {
-                // The new file may belong to the current user instead of the original owner. That is acceptable,
-                // because this process can still read it.
+                // Replacing the file may change its owner to the user that this process runs as. That is acceptable,
+                // because the file stays readable to this process.
                 replacement.write(text());
                 replacement.commit();
             }

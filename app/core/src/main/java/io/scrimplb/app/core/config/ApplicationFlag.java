@@ -125,14 +125,15 @@ public record ApplicationFlag(
     }
 
     /**
-     * Parses the argument of {@code scrimp add}. It may lack the target, as in {@code www=www.example.com}, or consist of the name alone.
+     * Parses the argument of {@code scrimp add}. Unlike {@code parse}, this does not require a target (the port,
+     * address or directory to serve), so {@code blog=blog.example.com} and just {@code blog} are both valid.
      *
-     * @throws IllegalArgumentException if it is invalid; the message is one line
+     * @throws IllegalArgumentException if the argument is invalid; the message is one line
      */
     public static ApplicationFlag parseChange(String text) {
         String whole = text.contains("=") ? text : text + "=";
-        // If the value starts with a domain, insert an empty target: "blog=example.com" becomes "blog=,example.com". A
-        // host name is a target only if it has a port.
+        // The parser expects NAME=TARGET,DOMAIN, but here the target may be omitted. A leading host name without a port
+        // must be a domain, so insert an empty target before it: "blog=example.com" becomes "blog=,example.com".
         return parse(
                 whole.replaceFirst("^([^=]*=)(?=(?!\\./)[^,:/@]*[^,:/@0-9][^,:]*(,|$))(?![0-9]+[/@])", "$1,"), false);
     }
@@ -241,7 +242,7 @@ public record ApplicationFlag(
             for (int i = 1; i < parts.length; i++) {
                 String part = parts[i].strip();
                 String route = withoutListenPort(part);
-                // Skip a part that contains only a listen port, such as "@8080" in "any=80,@8080".
+                // Parse the part as a route, unless it consisted only of a listen port such as "@8080".
                 if (!route.isEmpty() || part.isEmpty()) {
                     int path = route.indexOf('/');
                     String domain =

@@ -26,11 +26,12 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads an application from the labels of a container. A label name is {@code scrimp.} followed by the full name of a
- * configuration key. Lists are separated by commas. Objects are written in YAML or JSON, or as one label for each key.
+ * Reads an application's definition from the labels of a container. A label name is {@code scrimp.} followed by the
+ * full name of a configuration key. List elements are separated by commas. Objects are written in YAML or JSON, or as
+ * one label for each key.
  *
- * <p>A container inherits labels from its image, which may be untrusted. Labels therefore cannot refer to an address,
- * or to a file or environment variable of this host.
+ * <p>A container inherits labels from its image, which may be untrusted. Labels are therefore not allowed to choose the
+ * address that requests are sent to, or to refer to this host's files or environment variables.
  */
 public final class ApplicationLabels {
     /** The prefix of all labels. */
@@ -113,8 +114,8 @@ public final class ApplicationLabels {
         }
         Map<String, SortedMap<String, String>> byPart = new LinkedHashMap<>();
         below.forEach((name, value) -> {
-            // Split the label name at the first dot. Do not split a map key such as a user name, which may itself
-            // contain dots.
+            // Dots in a label name normally separate nested keys. Inside a map, however, the rest of the name is a
+            // single key, because map keys such as user names may contain dots.
             int dot = type instanceof MapType<?> ? -1 : name.indexOf('.');
             byPart.computeIfAbsent(dot < 0 ? name : name.substring(0, dot), part -> new TreeMap<>())
                     .put(dot < 0 ? "" : name.substring(dot + 1), value);

@@ -189,8 +189,8 @@ final class ApplicationSchema {
     }
 
     /**
-     * Converts a backend's application settings to a definition. If the name ends in a version, that suffix is split
-     * off and becomes the default for {@code version}. The {@code address} key is left to the caller.
+     * Converts a backend's application settings to a definition. A version suffix in the name is removed, and is used
+     * as the version unless the {@code version} key is set. The caller must apply the {@code address} key.
      */
     static ApplicationDefinition toConfig(Values values, AllowedDirs allowed) {
         ApplicationDefinition written = toDefinition(values, allowed);
@@ -203,8 +203,9 @@ final class ApplicationSchema {
     }
 
     /**
-     * Builds a definition from the keys shared by applications and static backends. The name is used exactly as
-     * written. The caller must add any addresses.
+     * Builds a definition from the keys that applications and static backends have in common. Unlike {@code toConfig},
+     * this does not split a version off the name. The result has no addresses, so the caller must add those of a static
+     * backend.
      */
     static ApplicationDefinition toDefinition(Values values, AllowedDirs allowed) {
         Application application = Application.named(values.need(NAME))
@@ -245,7 +246,10 @@ final class ApplicationSchema {
                 "");
     }
 
-    /** Returns the settings to announce. Compression is enabled by default for an application that serves files. */
+    /**
+     * Returns the settings written in an application's definition, which are announced to the load balancers. If the
+     * application serves files and does not configure compression, the result also turns compression on.
+     */
     static Mapping ownSettings(Values values) {
         Mapping written = values.written(SettingsSchema.OWN);
         if (!values.has(LocalTargetSchema.FILES)) {

@@ -49,10 +49,10 @@ public record ApplicationSettings(
     }
 
     /**
-     * Returns whether this filter causes its routes to be blocked when the application disappears. This is true of all
-     * protective filters except the body size limit.
+     * Returns whether an application with this filter must have its routes blocked after it stops. Without the block,
+     * requests for a password-protected {@code /admin} could fall through to an unprotected application at {@code /}.
      *
-     * <p>Blocking keeps requests for a protected {@code /admin} from reaching an unprotected application at {@code /}.
+     * <p>Every filter that protects the application has this effect, except for a body size limit.
      */
     public static boolean outlastsItsApplication(FilterSpec filter) {
         return filter.protects() && !(filter.unconditional() instanceof BodyLimitFilter);

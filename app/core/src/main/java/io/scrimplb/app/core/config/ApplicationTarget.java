@@ -49,7 +49,10 @@ public final class ApplicationTarget {
         return isOnDisk(target) ? Optional.of(PathText.parse(target.substring(target.indexOf('/')))) : Optional.empty();
     }
 
-    /** Returns the target of an endpoint. For a container, this is the container's name. */
+    /**
+     * Returns the text that says where an endpoint's requests go, such as a directory, a Unix socket or a container's
+     * name.
+     */
     public static String of(ApplicationDefinition endpoint) {
         return endpoint.local()
                 .map(LocalTarget::label)
@@ -75,8 +78,9 @@ public final class ApplicationTarget {
                         + " does not serve files, so it cannot be deployed to a directory; set 'files' in its"
                         + " definition");
             }
-            // The operator chose the new directory, so add it to allowed-dirs. The list must stay in force for the
-            // php-fpm socket, whose path comes from the less trusted application file.
+            // The operator chose the new directory, so it is allowed. Add it to allowed-dirs instead of dropping that
+            // restriction altogether. The restriction also covers the php-fpm socket, whose path comes from the less
+            // trusted application file.
             AllowedDirs allowed = before.allowed().with(PathText.parse(target));
             return application.at(new LocalTarget.Directory(
                     PathText.parse(target),

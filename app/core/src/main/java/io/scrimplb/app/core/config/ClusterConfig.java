@@ -10,8 +10,9 @@ import java.util.Optional;
 /**
  * The settings for cluster membership.
  *
- * @param bindAddress the address to bind the cluster port to. Without a secret or token, both an empty value and a
- *     wildcard select the machine's first private address, or loopback if it has none
+ * @param bindAddress the address to bind the cluster port to. Without a secret or token, anyone who can reach that port
+ *     can join. In that case, an empty or wildcard address is therefore replaced with the machine's first private
+ *     address, or with loopback if it has none
  * @param configuredPort the cluster port, 0 to 65535, where 0 selects a free port; empty for the role's default
  * @param name the cluster name; members with a different cluster name are ignored
  * @param secret the shared secret that authenticates members and encrypts their messages

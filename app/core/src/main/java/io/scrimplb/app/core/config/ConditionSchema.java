@@ -134,9 +134,11 @@ final class ConditionSchema {
     }
 
     /**
-     * Returns the keys in a filter's conditions that work only with HTTP, such as {@code paths} and {@code methods}.
+     * Returns the keys in a filter's conditions that cannot be evaluated for a non-HTTP application, such as {@code
+     * paths} and {@code methods}.
      *
-     * @param named whether the protocol provides a host name, as TLS does. If so, {@code domains} works without HTTP
+     * @param named whether the application's protocol carries a host name, as TLS does. If not, {@code domains} cannot
+     *     be evaluated either
      */
     static List<Key<?>> beyondConnections(Values entry, boolean named) {
         List<Values> conditions = new ArrayList<>(entry.find(UNLESS).orElse(List.of()));

@@ -64,7 +64,10 @@ public final class ConfigChecks {
                 .ifPresent(this::checkApplications);
     }
 
-    /** Checks a list of applications. Entries with the same name must be endpoints of one application. */
+    /**
+     * Checks a list of applications. Entries with the same name are treated as endpoints of a single application, so
+     * they must be compatible with each other.
+     */
     void checkApplications(List<Values> applications) {
         checkApplications(applications, ApplicationSchema.APPLICATION_PORT);
         if (applications.size() > 1 && problems.isEmpty()) {
@@ -306,7 +309,8 @@ public final class ConfigChecks {
     }
 
     private void checkAdmin(Values root, Optional<Role> role) {
-        // An API token must not be reused as the admin-token. Anyone with the API token would gain full access.
+        // Tokens from "scrimp token create" are meant for clients and may have limited rights. Reject one as the
+        // admin-token, because that would give its holder full access.
         if (role.isPresent()
                 && root.is(ScrimpSchema.ADMIN_TOKEN, token -> token.startsWith(ClusterSecret.API_TOKEN_PREFIX))) {
             problems.add(

@@ -91,9 +91,10 @@ public final class ConfigLoader {
     }
 
     /**
-     * Removes the configured applications and {@code application-config-dir} if the backend has {@code only-containers}
-     * set. Such a backend shares its configuration file with a load balancer, which already serves these applications.
-     * Applications given with {@code --app} are kept.
+     * Applies a backend's {@code only-containers} setting, which is used when the backend shares its configuration file
+     * with a load balancer. The load balancer already serves the applications from that file and from {@code
+     * application-config-dir}, so this method removes them from the backend's configuration. The backend's {@code
+     * --app} flags are not shared, and are therefore kept.
      *
      * <p>Call this before validation, because the removed settings may refer to files that only the load balancer can
      * read.
@@ -130,11 +131,12 @@ public final class ConfigLoader {
     }
 
     /**
-     * Loads just enough of an invalid configuration to contact the running process, such as the admin address and
-     * token. This helps when the file was broken after the process started, or uses environment variables that only
-     * that process has.
+     * Loads only the settings needed to contact the running process, such as the admin address and token. This is a
+     * fallback for when the full configuration fails to load. The file may have been broken after the process started,
+     * or may use environment variables that only that process has.
      *
-     * @param failure the exception from {@link #load}. It is rethrown if it concerns a required key or the whole file
+     * @param failure the exception from {@link #load}. It is rethrown if it concerns one of the needed settings or the
+     *     whole file
      */
     public LoadedConfig loadToLocate(LoadRequest request, ConfigException failure) throws ConfigException {
         if (failure.problems().stream()

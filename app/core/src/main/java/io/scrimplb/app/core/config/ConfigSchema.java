@@ -78,8 +78,9 @@ public final class ConfigSchema {
     /**
      * Returns the type that describes the whole configuration file, including the sections of the feature modules.
      *
-     * <p>Do not parse files with this type. It contains copies of some {@code Key} constants, so lookups with the
-     * original constants would fail. Use {@link ScrimpSchema#ROOT} and {@link #typeOf} instead.
+     * <p>To parse a file, use {@link ScrimpSchema#ROOT} and {@link #typeOf} instead. Parsed values are looked up by
+     * {@code Key} constant, and this type replaces some of those constants with copies, so their values would not be
+     * found.
      */
     ObjectType root() {
         return root;

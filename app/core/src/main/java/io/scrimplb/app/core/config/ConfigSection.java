@@ -27,14 +27,17 @@ public interface ConfigSection {
         BACKEND,
         /** A section that decides who may log in. It is listed in {@code load-balancer-config}, after {@code static-backends}. */
         LOGINS,
-        /** A section that provides certificates. It is listed in {@code load-balancer-config}, after the keys for certificate files. */
+        /**
+         * The position for sections that provide certificates: inside {@code load-balancer-config}, following the
+         * settings for certificate files.
+         */
         CERTIFICATES;
 
         Role role() {
             return this == BACKEND ? Role.BACKEND : Role.LOAD_BALANCER;
         }
 
-        /** Returns the keys of the sections that are at this place. */
+        /** Returns the keys of the sections that belong at this position in the configuration file. */
         List<Key<?>> keysOf(List<ConfigSection> sections) {
             List<Key<?>> keys = new ArrayList<>();
             for (ConfigSection section : sections) {
@@ -49,8 +52,8 @@ public interface ConfigSection {
     /**
      * Returns this section's key in the configuration file.
      *
-     * <p>The key's value is passed to the other methods as {@code section}. If the value is a list, the enclosing
-     * object is passed instead.
+     * <p>The key also determines the {@code section} argument of the other methods, which is always an object. If the
+     * key holds an object, they receive that object. If it holds a list, they receive the object that contains the key.
      */
     Key<?> key();
 

@@ -71,11 +71,12 @@ public final class ConfigWarnings {
     }
 
     /**
-     * Returns a warning for each {@code auth} filter that refers to a missing or unsuitable login definition. Used to
-     * check a configuration before running it.
+     * Checks the logins that {@code auth} filters refer to, and returns warnings. Used to check a configuration before
+     * running it.
      *
-     * <p>Logins are defined only on load balancers. For a backend's configuration, the warning therefore just names the
-     * login that the load balancers must define.
+     * <p>Logins are defined in a load balancer's configuration, so there a warning is returned for each missing or
+     * unsuitable login. A backend's configuration cannot be checked in this way. Its warnings are reminders of which
+     * logins the load balancers must define.
      */
     public static List<String> ofLogins(ScrimpConfig config, List<ApplicationDefinition> applications) {
         List<LoginConfig> logins = config.loadBalancer().logins();
@@ -142,8 +143,9 @@ public final class ConfigWarnings {
     }
 
     /**
-     * Warns if an {@code auth} filter refers to a missing or unsuitable login. Treating this as an error would be less
-     * safe: the reload would fail, and the old configuration might leave the application unprotected.
+     * Warns if an {@code auth} filter refers to a login configuration that is missing or unsuitable. This is
+     * deliberately not an error. An error would make a reload fail and keep the old configuration, in which the
+     * application may have no {@code auth} filter at all.
      */
     private void checkLogins(List<LoginConfig> logins, Values owner, Key<List<Values>> filters, List<String> hosts) {
         for (Values entry : owner.need(filters)) {

@@ -17,10 +17,11 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.util.Set;
 
 /**
- * Opens a file only if it is inside a given directory. Otherwise, a user with write access to the directory could add a
- * link to a secret file. Error messages could then reveal that file's content.
+ * Opens a file only if it is still inside a given directory after symbolic links have been resolved. Without this
+ * check, a user who can write to the directory could link to a secret file elsewhere, and see its content quoted in our
+ * error messages.
  *
- * <p>Symbolic links that stay within the directory are followed, because Kubernetes mounts config maps that way. Hard
+ * <p>Symbolic links that stay within the directory are allowed, because Kubernetes mounts config maps that way. Hard
  * links need no check, because Linux lets users hard-link only files that they can already access
  * (fs.protected_hardlinks).
  */
@@ -39,9 +40,9 @@ public final class ContainedFile {
     }
 
     /**
-     * Reads a file inside the directory into memory and returns a stream over its content. A file larger than {@code
-     * maxBytes} is refused. The file could grow after that check, so reading also stops after {@code maxBytes} + 1
-     * bytes.
+     * Reads a file inside the directory into memory and returns a stream over its content. The file is refused if it is
+     * larger than {@code maxBytes} when opened. If it grows while being read, the content is cut off at {@code
+     * maxBytes} + 1 bytes; the extra byte lets the caller detect the excess.
      */
     public static InputStream open(Path directory, Path file, int maxBytes) throws IOException {
         return open(directory, file, maxBytes, TimeLimitedReader.FILES);

@@ -35,8 +35,8 @@ final class DirectoryScan {
      */
     static final Duration SETTLE = Duration.ofMillis(500);
     /**
-     * The timestamp resolution of some file systems. A file modified more recently than this is always reread, because
-     * it could change without getting a new timestamp.
+     * Some file systems record modification times in steps this large, so two quick writes can get the same timestamp.
+     * A file whose timestamp is less than one step old is therefore reread even if it looks unchanged.
      */
     static final Duration TIME_PRECISION = Duration.ofSeconds(2);
 
@@ -47,8 +47,8 @@ final class DirectoryScan {
     static final Duration MISSING_GRACE = Duration.ofSeconds(5);
 
     /**
-     * Maximum total length of the backup copies of files. When a file becomes invalid, a copy of its last valid text
-     * stays in memory.
+     * When a file becomes invalid, its last valid text is kept in memory. This is the maximum total length of those
+     * texts.
      */
     static final int MAX_OUTDATED_CHARS = ApplicationDirectory.MAX_BYTES;
 
@@ -88,8 +88,8 @@ final class DirectoryScan {
             List<Stamp> stamps, FileReading latest, FileReading inForce, Optional<Instant> invalidSince) {}
 
     /**
-     * Scans the directory. An invalid file is normally reported only after it has stopped changing, in case it is half
-     * written. The first scan has nothing to compare with, so it reports errors immediately.
+     * Scans the directory. The first scan reports invalid files immediately. Later scans report an invalid file only
+     * after it has stopped changing, because someone may still be writing it.
      */
     Reading scan() {
         Instant now = clock.instant();
@@ -110,17 +110,18 @@ final class DirectoryScan {
         forgetTextsBeyondLimit();
         first = false;
         beforeRestart = Map.of();
-        // Keep the directory's last known inode if the listing failed. The inode lets a later scan distinguish an
-        // unmounted network share from a directory whose files were all deleted.
+        // Remember the directory's inode from the last successful listing. If a later scan finds the directory empty,
+        // the same inode means that the files were deleted, while a different inode suggests an unmount.
         identity = listing.complete() ? listing.identity() : identity;
         return combined(listing.complete() || !hasApplications() ? listing.problems() : withHint(listing.problems()));
     }
 
     /**
-     * Limits the memory used for backup copies of files.
+     * Discards saved file texts that exceed the memory limit.
      *
-     * <p>When a file becomes invalid, a copy of its last valid content is kept for use after a restart. If this method
-     * discards the copy, the file's applications run only until the next restart.
+     * <p>When a file becomes invalid, its applications keep running with their last valid definitions. The text of
+     * those definitions is also kept, so that it can be saved and loaded again after a restart. Discarding the text
+     * does not affect the running applications, but they will not survive a restart.
      */
     private void forgetTextsBeyondLimit() {
         long chars = 0;
@@ -226,9 +227,9 @@ final class DirectoryScan {
     /**
      * Decides which content to use for a file with errors.
      *
-     * <p>The file may be half written, so nothing changes during the {@link #SETTLE} delay. After the delay, the errors
-     * are reported and the last valid content stays in use. However, if the only problem is a missing error page, the
-     * new content is used.
+     * <p>The file may be half written, so nothing changes during the {@link #SETTLE} delay. After that, the errors are
+     * reported. The new content is used if it still defines working applications, as when only a custom error page is
+     * missing. Otherwise the last valid content stays in use.
      */
     private KnownFile settle(List<Stamp> stamps, FileReading latest, FileReading inForce, Instant since, Instant now) {
         if (!first && Duration.between(since, now).compareTo(SETTLE) < 0) {

@@ -48,7 +48,10 @@ public final class DnsProviderSchema {
         CLOUDFLARE,
         DIGITALOCEAN,
         HETZNER,
-        /** An external program, for address records only. ACME challenges use {@code acme.dns-hook} instead. */
+        /**
+         * An external program that updates address records. It cannot be used for ACME challenges; a program for those
+         * is configured separately, in {@code acme.dns-hook}.
+         */
         COMMAND,
         /** The cluster's own name servers, for ACME challenges only. */
         BUILT_IN
@@ -95,7 +98,10 @@ public final class DnsProviderSchema {
         return Key.of("provider", ScalarTypes.choice("provider", known), doc).mandatory();
     }
 
-    /** Returns an object type with the shared provider keys and the given keys. */
+    /**
+     * Returns the schema of a configuration section that selects a DNS provider. It has the given keys, plus the keys
+     * common to all such sections, such as the server address and the API token.
+     */
     public static ObjectType object(Key<Provider> provider, Key<String> zone, Key<?> last) {
         return ObjectType.optional(provider, zone, SERVER, KEY_NAME, KEY_ALGORITHM, KEY_SECRET, TOKEN, URL, last);
     }

@@ -95,8 +95,8 @@ final class EnvironmentLayer {
      */
     Mapping read(Set<String> referenced) {
         Mapping layer = Mapping.empty(ValueOrigin.DEFAULT);
-        // Process the variables in name order, so that a single key (SCRIMP_A_B) overrides the enclosing object
-        // (SCRIMP_A).
+        // If SCRIMP_A sets a whole object and SCRIMP_A_B sets one of its keys, the latter should win. Sorting by name
+        // achieves that, because later variables override earlier ones.
         for (Map.Entry<String, String> variable : new TreeMap<>(environment).entrySet()) {
             String name = variable.getKey();
             if (!name.startsWith(PREFIX) || variable.getValue().isEmpty() || isNoKey(name, variable.getValue())) {

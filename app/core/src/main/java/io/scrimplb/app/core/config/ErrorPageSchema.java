@@ -20,9 +20,10 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * Defines the key {@code error-pages}. The key accepts only inline HTML, so that announcements and admin API requests
- * cannot make this process read a file. Configuration files may still use file names, because {@link InlinedFiles}
- * replaces each name with the file's content before validation.
+ * Defines the key {@code error-pages}. In a configuration file, a page can be given as inline HTML or as a file name.
+ * {@link InlinedFiles} replaces each file name with the file's content before validation, so this schema needs to
+ * accept only HTML. Announcements and admin API requests do not go through that replacement, and therefore cannot make
+ * this process read a file.
  */
 final class ErrorPageSchema {
 

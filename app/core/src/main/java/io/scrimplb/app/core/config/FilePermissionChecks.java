@@ -82,8 +82,8 @@ final class FilePermissionChecks {
     /** Returns the file that contains a secret, or empty if the secret comes from a variable or flag. */
     private Optional<Path> secretFile(EffectiveValue secret, Optional<Path> file) {
         if (secret.origin() instanceof ValueOrigin.InFile in) {
-            // Despite its name, an InFile origin can also refer to JSON in an environment variable. So compare the
-            // paths.
+            // Check that the origin really is the configuration file. Values from a JSON document in an environment
+            // variable have an InFile origin too.
             return file.filter(path -> path.toString().equals(in.file()));
         }
         return secret.origin() instanceof ValueOrigin.Environment variable && variable.isFile()

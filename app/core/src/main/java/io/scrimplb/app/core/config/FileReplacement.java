@@ -46,8 +46,8 @@ final class FileReplacement implements Closeable {
      * @return false if the owner or group could not be copied
      */
     boolean write(String text) throws IOException {
-        // Do not follow links when setting the owner and permissions. Another user who can write to the directory could
-        // replace the draft with a link to some other file.
+        // Do not follow links when setting the owner and permissions. Otherwise, another user who can write to the
+        // directory could replace our temporary file with a link, and trick us into changing the owner of its target.
         PosixFileAttributeView view =
                 Files.getFileAttributeView(draft, PosixFileAttributeView.class, LinkOption.NOFOLLOW_LINKS);
         FileAttribute<?>[] onlyOwner = view == null

@@ -104,7 +104,7 @@ final class InlinedFiles {
 
     /**
      * Returns a problem for each error page that was skipped so far because its file is unusable. These problems are
-     * not fatal, because clients simply get the default page. An unusable CA file, in contrast, is an error.
+     * not fatal, because clients simply get the default page.
      */
     List<Problem> missingPages() {
         return missingPages.list();
@@ -146,16 +146,16 @@ final class InlinedFiles {
         if (AuthSchema.AUTH.matches(parent) && AuthSchema.CLIENT_CA.matches(key)) {
             return Optional.of(Kind.AUTHORITIES);
         }
-        // Require the key to be an HTTP status. Suppose that a security setting is accidentally indented under
-        // error-pages. If we treated it as a page with a missing file, it would be dropped instead of failing
-        // validation.
+        // An entry under error-pages counts as a page only if its key is an HTTP status. Pages whose file is missing
+        // are dropped, whereas a security setting that was indented here by mistake must stay and fail validation.
         return ErrorPageSchema.ERROR_PAGES.matches(parent) && ErrorPageSchema.isStatus(key)
                 ? Optional.of(Kind.PAGE)
                 : Optional.empty();
     }
 
     /**
-     * Replaces a file name with the file's content. Returns empty if the file is an error page that cannot be loaded.
+     * Returns the content of the file that a setting names. If an error page cannot be loaded, returns empty, so that
+     * the setting is dropped and the default page is used.
      */
     private Optional<ConfigNode> inline(Kind kind, Scalar written, String path) {
         if (written.kind() != ConfigNode.Kind.TEXT || kind.isContent(written.text())) {
@@ -200,8 +200,8 @@ final class InlinedFiles {
         }
         String name = QuotedText.quote(written.text());
         if (directory.isPresent()) {
-            // Use the same message for every failure, so that it does not reveal which files exist outside the
-            // directory.
+            // The author of this document may use only files in the given directory. Give the same message for every
+            // failure, so that the author cannot probe which files exist elsewhere.
             throw new BadValueException(name + " is not a usable " + kind.noun + "; put " + kind.wanted + " into "
                     + QuotedText.printable(directory.get().toString()) + ", and refer to that file");
         }

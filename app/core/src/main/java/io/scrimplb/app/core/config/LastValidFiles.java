@@ -10,7 +10,8 @@ import java.util.TreeMap;
 
 /**
  * Keeps a backup of each application file's last valid text in the state directory. If a file is invalid at startup,
- * the backup keeps the application running with its protective settings. Not thread-safe.
+ * its backup is loaded instead, so that the application is still served and its access restrictions stay in force. Not
+ * thread-safe.
  */
 final class LastValidFiles {
     private final SavedStates files;
@@ -40,7 +41,10 @@ final class LastValidFiles {
         return texts;
     }
 
-    /** Saves the texts if they have changed and this process can lock the state directory. */
+    /**
+     * Saves the given file contents in the state directory. Does nothing if they are unchanged since the last save, or
+     * if the directory cannot be locked, for example because another process is using it.
+     */
     void save(Map<String, String> texts) {
         if (texts.equals(saved)) {
             return;

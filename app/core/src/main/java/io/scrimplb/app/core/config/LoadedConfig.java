@@ -122,7 +122,10 @@ public record LoadedConfig(
                         && value.path().indexOf(']') == value.path().lastIndexOf(']'));
     }
 
-    /** Returns a copy with the change applied. The change is applied again after each reload. */
+    /**
+     * Returns a copy whose configuration has been transformed by {@code change}. When the copy is reloaded, the same
+     * function is applied to the newly read configuration.
+     */
     public LoadedConfig map(UnaryOperator<ScrimpConfig> change) {
         return new LoadedConfig(
                 schema,

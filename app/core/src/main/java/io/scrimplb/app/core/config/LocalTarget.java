@@ -35,10 +35,12 @@ public sealed interface LocalTarget {
     /**
      * A directory whose files are served.
      *
-     * @param dir an absolute path, which may be a symbolic link, or a single file that answers every request
+     * @param dir the absolute path of the directory, or of a symbolic link to it. If the path names a file instead,
+     *     that file is served for every request
      * @param index the index file names, in the order in which they are tried
-     * @param fallback the file served for nonexistent paths, with a leading slash
-     * @param php the address of php-fpm: a Unix socket or an unresolved host
+     * @param fallback the file to serve if the requested path does not exist, such as {@code /index.html}
+     * @param php the address of php-fpm, either a Unix socket or a host and port. A host name has not been looked up
+     *     yet
      */
     record Directory(
             Path dir,

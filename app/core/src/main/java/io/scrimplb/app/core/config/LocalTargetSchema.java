@@ -129,8 +129,8 @@ final class LocalTargetSchema {
                     + " list is one endpoint. Host names are resolved on this machine, and DNS changes are picked up.");
 
     /**
-     * The {@code address} key of a static backend. It accepts only a Unix socket, because hosts are listed in {@code
-     * addresses}.
+     * The {@code address} key of a static backend, which names a Unix socket. A static backend that is reached over the
+     * network uses a different key, {@code addresses} (plural).
      */
     static final Key<Path> SOCKET = Key.of(
             "address",
@@ -204,9 +204,10 @@ final class LocalTargetSchema {
     }
 
     /**
-     * Checks that {@code files} and {@code address} are consistent with the application's other keys.
+     * Checks that an application specifies at most one target (a port, addresses, a socket or files), and that the
+     * target is consistent with its other keys.
      *
-     * @param port the key that cannot be set together with {@code files} or {@code address}
+     * @param port the configuration key for the application's port
      */
     static void check(Values application, Key<?> port, ProblemList problems) {
         List<Key<?>> places = Stream.<Key<?>>of(port, ADDRESS, SOCKET, FILES)
@@ -303,9 +304,9 @@ final class LocalTargetSchema {
     /**
      * Builds a site's rules from its settings.
      *
-     * <p>Paths in rules are relative to {@code dir}, but users may write the full path by mistake. Both forms are
-     * therefore accepted: if {@code dir} is {@code /srv/blog}, a rule for {@code /srv/blog/uploads} also covers
-     * {@code /uploads}.
+     * <p>Paths in rules are relative to {@code dir}, but users may write the full file system path by mistake. A path
+     * that starts with {@code dir} therefore produces a second rule without that prefix. For example, if {@code dir} is
+     * {@code /srv/blog}, writing {@code /srv/blog/uploads} also adds a rule for {@code /uploads}.
      */
     private static SiteRules toRules(Values files, AllowedDirs allowed) {
         String dir = PathText.of(files.need(DIR));

@@ -7,8 +7,9 @@ import java.nio.file.Path;
 import java.util.HexFormat;
 
 /**
- * Converts between absolute paths and text, using UTF-8 for names that the process locale cannot represent. A service
- * often starts without a locale, and Java then accepts only ASCII, except in {@code file:} URIs.
+ * Converts between absolute paths and text, even if a file name cannot be represented in the process's locale. Services
+ * often start without a locale, and Java then rejects non-ASCII file names. This class works around that by passing
+ * such names through {@code file:} URIs, encoded as UTF-8.
  */
 public final class PathText {
 
@@ -16,14 +17,20 @@ public final class PathText {
     private static final char UNDECODABLE = '\uFFFD';
 
     /**
-     * A path prefix under which no file can exist. {@code Path.toUri} accesses the file system, and adding this prefix
-     * makes that access fail at once instead of waiting for a disk.
+     * Prepended to a path before calling {@code Path.toUri}, which we use only to obtain the bytes of the name. That
+     * method also checks whether the path is a directory, which could block on a slow disk. Under this prefix, the
+     * check fails immediately and harmlessly.
      */
     private static final String NOWHERE = "/dev/null";
 
     private PathText() {}
 
-    /** @throws InvalidPathException if the text is invalid, or was already damaged when Java decoded it */
+    /**
+     * Converts text to a path, using UTF-8 if the process's locale cannot represent it.
+     *
+     * @throws InvalidPathException if the text is not a valid path, or if it needs UTF-8 but contains U+FFFD, which
+     *     means that the original bytes of the name have been lost
+     */
     public static Path parse(String text) {
         try {
             return Path.of(text);

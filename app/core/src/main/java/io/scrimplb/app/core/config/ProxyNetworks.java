@@ -33,8 +33,8 @@ public final class ProxyNetworks {
     private ProxyNetworks() {}
 
     /**
-     * Returns the networks of all entries in CIDR notation. Duplicates are removed, because repeating a preset could
-     * otherwise make matching expensive.
+     * Returns the distinct networks of all entries in CIDR notation. An entry such as {@code cloudflare} stands for
+     * many networks, so keeping duplicates could make the list long and slow to match.
      */
     static List<String> texts(List<List<AddressRange>> entries) {
         return entries.stream()

@@ -17,9 +17,10 @@ import org.slf4j.LoggerFactory;
 /**
  * The result of reloading the configuration.
  *
- * @param applied false if the file has an error, in which case nothing has changed
- * @param errors one-line error messages. Even a successful reload can report errors, for files in {@code
- *     application-config-dir} or for {@linkplain LoadedConfig#skipped skipped parts} of the configuration
+ * @param applied false if the configuration file was rejected as a whole, in which case nothing has changed
+ * @param errors one-line error messages. If {@code applied} is true, these are errors that did not stop the reload:
+ *     invalid files in {@code application-config-dir}, or {@linkplain LoadedConfig#skipped parts of the configuration
+ *     that were skipped}
  * @param needRestart the keys that have changed since startup but take effect only after a restart
  */
 public record Reload(boolean applied, List<String> errors, List<String> needRestart) {
@@ -102,9 +103,10 @@ public record Reload(boolean applied, List<String> errors, List<String> needRest
     }
 
     /**
-     * Checks whether changing a setting requires a restart.
+     * Checks whether a change to the setting at {@code path} takes effect only after a restart.
      *
-     * @return the key to name in the restart notice, or empty if no restart is needed
+     * @return the key to show to the user as requiring a restart, which is {@code path} or a section that contains it;
+     *     empty if no restart is needed
      */
     private static Optional<String> fixedKey(String path, Role role, List<String> fixed) {
         if (!path.startsWith(BALANCER)) {

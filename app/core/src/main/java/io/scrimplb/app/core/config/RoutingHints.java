@@ -23,8 +23,8 @@ public interface RoutingHints {
     }
 
     /**
-     * Returns the settings for ordering certificates automatically, or empty if the feature does not deal with
-     * certificates.
+     * Returns the settings for obtaining certificates automatically from a CA, or empty if this configuration section
+     * has no such settings.
      */
     default Optional<TlsConfig.Ordering> certificateOrdering() {
         return Optional.empty();

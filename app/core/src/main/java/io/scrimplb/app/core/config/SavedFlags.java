@@ -27,8 +27,8 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Writes the values of command-line flags into the configuration file. The file keeps its comments, owner and
- * permissions. No other setting is removed. If a flag sets a list, its values are added to the list in the file.
+ * Writes the values of command-line flags into the configuration file. The file keeps its other settings, comments,
+ * owner and permissions. If a flag sets a list, its values are added to those already in the file.
  */
 public final class SavedFlags {
     private SavedFlags() {}

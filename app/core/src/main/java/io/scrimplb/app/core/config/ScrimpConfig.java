@@ -23,10 +23,10 @@ public record ScrimpConfig(
     }
 
     /**
-     * Returns the tunnel mode for a role. For backends, see {@link #tunnel()}.
+     * Returns the tunnel mode to use when this process runs in the given role. For backends, see {@link #tunnel()}.
      *
-     * <p>For load balancers, the default is {@code auto}, which lets peers reach local applications that listen on
-     * loopback. Tunnels between load balancers require a cluster secret.
+     * <p>A load balancer can host applications too, and a tunnel lets other load balancers reach those that listen on
+     * loopback. Its mode defaults to {@code auto} if the cluster has a secret, and is always {@code off} otherwise.
      */
     public TunnelMode tunnel(Role of) {
         if (of == Role.BACKEND) {
@@ -39,12 +39,12 @@ public record ScrimpConfig(
      * Returns this backend's tunnel mode. With a tunnel, the backend connects to the load balancer and receives
      * requests over that connection.
      *
-     * <p>Tunnels are off by default. The default changes to {@code auto} in two cases:
+     * <p>If no mode is configured, the result is {@code auto} in the following cases and {@code off} otherwise:
      *
      * <ul>
-     * <li>The backend uses a join token, so it might be on a network that load balancers cannot reach.
-     * <li>The backend joins through localhost, so its applications might be bound to loopback. This case requires a
-     * cluster secret, and no explicit bind or advertise address.
+     * <li>The backend uses a join token. It might then be on a network that load balancers cannot reach.
+     * <li>The backend joins through localhost, with a cluster secret and no explicit bind or advertise address. Its
+     * applications might then listen only on loopback, out of reach of load balancers on other machines.
      * </ul>
      */
     public TunnelMode tunnel() {

@@ -217,7 +217,10 @@ public final class ScrimpSchema {
         return new ObjectType(true, keys);
     }
 
-    /** Fills in the role-dependent defaults. If the role is unknown, the defaults of both roles are shown. */
+    /**
+     * Fills in, for display, the defaults that differ between load balancers and backends. If it is not known which of
+     * the two the configuration is for, the text gives both defaults.
+     */
     static List<EffectiveValue> withRoleDefaults(List<EffectiveValue> values, Values root, Optional<Role> role) {
         Optional<Role> known = role.or(() -> role(root));
         Map<String, String> defaults = Map.of(
@@ -276,7 +279,10 @@ public final class ScrimpSchema {
                         schema.toRecords(Role.BACKEND, root)));
     }
 
-    /** Returns the restrictions on the applications that the configuration file itself defines. */
+    /**
+     * Returns the directory rules for applications defined in the main configuration file. The operator writes that
+     * file, so these applications are not confined to {@code allowed-dirs}.
+     */
     static AllowedDirs operatorDirs(Values root) {
         return AllowedDirs.unrestricted(root.need(BACKEND_CONFIG).need(ALLOWED_DIRS));
     }

@@ -26,7 +26,7 @@ public record SeedSourceConfig(String provider, ObjectNode providerConfig, Strin
                 || (provider.equals("manual") && seeds.stream().allMatch(LOOPBACK.asMatchPredicate()));
     }
 
-    /** Leaves out the keys of the provider, which may contain a token. */
+    /** Omits {@code providerConfig}, which may contain a secret such as an access token. */
     @Override
     public String toString() {
         return "SeedSourceConfig[provider=" + provider + ", resolver=" + resolver + "]";

@@ -34,7 +34,10 @@ record Setting(
          * parent load balancers.
          */
         NOT_FOR_PARENTS,
-        /** The key may appear only in an application's definition. The global default uses a different key. */
+        /**
+         * The key is valid only in an application's definition. Unlike most keys, it cannot also be used in {@code
+         * load-balancer-config} to set a default for all applications.
+         */
         NO_DEFAULT,
         /**
          * The setting matters for security, so it must never be lost by accident. If its value is invalid, the
@@ -48,7 +51,10 @@ record Setting(
         /** The first phase. Its filters see every request, even one that a later filter rejects. */
         OBSERVE,
         PROCESS,
-        /** The last phase. Its filters count only the requests that all earlier filters have accepted. */
+        /**
+         * The phase for rate limits and body size limits. It comes last, so that a request rejected in an earlier phase
+         * does not count against a rate limit.
+         */
         LIMIT
     }
 

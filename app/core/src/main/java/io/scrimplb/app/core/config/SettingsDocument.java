@@ -20,8 +20,9 @@ public record SettingsDocument(Mapping written, List<String> removedFilters, boo
             new SettingsDocument(Mapping.empty(ValueOrigin.DEFAULT), List.of(), true);
 
     /**
-     * Applies this document on top of the given settings. Most filters are appended. Filters of type {@code respond}
-     * and {@code rewrite} are prepended instead, because for these types the first match wins.
+     * Returns {@code lower} overridden by this document. In general, this document's filters are placed after those of
+     * {@code lower}. Among {@code respond} and {@code rewrite} filters, however, the first match wins, so this
+     * document's are placed first to give them priority.
      */
     Mapping over(Mapping lower) {
         Mapping first = SettingsLayers.withFilters(
@@ -40,9 +41,10 @@ public record SettingsDocument(Mapping written, List<String> removedFilters, boo
     }
 
     /**
-     * Returns whether these settings are valid only for HTTP applications.
+     * Returns whether these settings use anything that works only with HTTP.
      *
-     * @param named whether the application's clients send a host name, as they do with TLS
+     * @param named whether the host name is known even without HTTP, as it is from a TLS handshake. If so, a condition
+     *     on the host name does not require HTTP
      */
     public boolean needsHttp(boolean named) {
         boolean forHttp = new SchemaReader(new ProblemList(), (key, siblings) -> key.type())
@@ -60,8 +62,8 @@ public record SettingsDocument(Mapping written, List<String> removedFilters, boo
     }
 
     /**
-     * Returns the settings in this document that require a connection, and so cannot be used with UDP. For settings
-     * that require HTTP, see {@code needsHttp}.
+     * Returns the names of this document's settings that apply to connections, which UDP does not have. HTTP-only
+     * settings do not work with UDP either, but callers must check for those separately, with {@code needsHttp}.
      */
     public List<String> notForUdp() {
         return SettingsSchema.names(Setting.Trait.NEEDS_CONNECTIONS).stream()

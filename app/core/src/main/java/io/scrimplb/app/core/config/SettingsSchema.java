@@ -185,8 +185,8 @@ final class SettingsSchema {
                     + " Off by default.");
 
     /**
-     * The default filters. An application's filters are appended to this list. For all other settings, the
-     * application's value replaces the default.
+     * The filters that apply to all applications. An application cannot replace them as it can other defaults; its own
+     * filters run after them.
      */
     static final Key<List<Values>> FILTERS =
             Key.of("filters", FilterSchema.FILTERS, "Filters applied, in order, to the requests of all applications.");
@@ -264,7 +264,8 @@ final class SettingsSchema {
                     Phase.OBSERVE,
                     PlainHttp.WANTED::equals,
                     wanted -> wanted ? List.of(PlainHttp.WANTED) : List.of()),
-            // Do not announce filters to parent load balancers, or each request would pass the same filters twice.
+            // In a tree of load balancers, the child applies these filters. NOT_FOR_PARENTS keeps them from being
+            // announced to its parents, which would apply them a second time.
             Setting.filter(
                             FILTERS,
                             Phase.PROCESS,

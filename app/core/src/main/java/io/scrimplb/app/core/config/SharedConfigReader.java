@@ -32,11 +32,12 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Parses the shared configuration documents using the schema of the configuration file. Not thread-safe.
+ * Parses the configuration documents that all load balancers share. They follow the same schema as the configuration
+ * file. Not thread-safe.
  *
- * <p>An operator's change is rejected if this reader finds problems in it. Stored documents can nevertheless have
- * problems, because a load balancer with a newer version may have written settings that this version does not know. The
- * reader then reports the problems and returns the valid parts.
+ * <p>The reader returns the valid parts of the documents along with any problems. When an operator submits a change,
+ * problems cause it to be rejected. For documents that are already stored, the valid parts are used, because a newer
+ * release on another load balancer may have written settings that this release does not know.
  */
 public final class SharedConfigReader {
     // The only valid names for documents of the kind "defaults".
@@ -100,7 +101,8 @@ public final class SharedConfigReader {
         problems.remove(kind + "/" + name);
         switch (kind) {
             case DocumentSchema.APPLICATIONS -> {
-                // There may be thousands of applications, so copy the map only on the first change.
+                // The earlier result's map must not be modified. It may hold thousands of applications, so copy it only
+                // once, on the first change.
                 applications = applications instanceof HashMap ? applications : new HashMap<>(applications);
                 applications.remove(name);
             }

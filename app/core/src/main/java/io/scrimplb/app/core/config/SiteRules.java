@@ -7,11 +7,12 @@ import java.util.Optional;
 /**
  * The access rules of a site, which is a directory served over HTTP.
  *
- * @param noScriptsIn the directories in which scripts must not run, without trailing slashes. For example,
- *     {@code /uploads} is relative to the site's root, while {@code uploads} matches at any depth. The empty string
- *     means the root itself
+ * @param noScriptsIn the directories in which scripts must not run, without trailing slashes. A leading slash, as in
+ *     {@code /uploads}, anchors the path at the site's root. Without one, the path matches at any depth. The empty
+ *     string means the root itself
  * @param linkTargets the directories outside the site that symbolic links may point into
- * @param internal the directories whose files are sent only at the request of a script
+ * @param internal the directories whose files reach a client only if a script names them in an {@code X-Accel-Redirect}
+ *     response header
  */
 public record SiteRules(List<String> noScriptsIn, List<Path> linkTargets, List<Internal> internal) {
 

@@ -61,8 +61,8 @@ final class SleepSchema {
     }
 
     /**
-     * Checks that {@code sleep-after} and {@code unit} are set together. Containers are exempt, because they cannot
-     * have a unit.
+     * Checks that {@code sleep-after} is accompanied by {@code unit}, the systemd service to stop and start, and vice
+     * versa. A container needs no {@code unit}, because the container itself is stopped and started.
      */
     static void check(Values application, ProblemList problems) {
         if (application.has(SLEEP_AFTER)

@@ -14,8 +14,8 @@ import java.util.concurrent.TimeoutException;
 /**
  * Runs file reads and name lookups with a timeout. Each operation gets its own thread, which is abandoned on timeout.
  *
- * <p>The timeout protects against named pipes, on which {@code open} can block forever. Checking the file type is not
- * enough, because the file could be swapped for a pipe after the check.
+ * <p>File reads need a timeout because a path may turn out to be a named pipe, and opening one can block forever.
+ * Checking the file type first would not be enough, because the file could be swapped for a pipe after the check.
  */
 public final class TimeLimitedReader {
     /**

@@ -126,11 +126,13 @@ public final class TlsSchema {
     }
 
     /**
-     * Reports an error if clients are redirected to HTTPS but port 443 is listed in {@code plain-ports}. Call this when
-     * automatic certificates are enabled.
+     * Reports an error if the HTTPS redirect would send clients to port 443 while {@code plain-ports} disables TLS on
+     * that port. Call this if certificates are ordered automatically. With certificate files, the regular validation
+     * includes this check.
      */
     public static void checkPortsForOrdering(Values balancer, ProblemList problems) {
-        // If certificate files are configured, check() has already run this test, so avoid reporting the problem twice.
+        // If certificate files are configured, check() calls checkRedirectTarget. Calling it here too would report the
+        // same problem twice.
         if (!hasCertificateFiles(balancer)) {
             checkRedirectTarget(balancer, problems);
         }
@@ -169,8 +171,8 @@ public final class TlsSchema {
     }
 
     /**
-     * Returns whether a plain HTTP port is always open, either for the HTTPS redirect or for a static backend. Ports
-     * opened for cluster members are temporary and do not count.
+     * Returns whether the configuration guarantees an open plain HTTP port, either for the HTTPS redirect or for a
+     * static backend. A port that a cluster member asks for at run time is no guarantee, since that member may leave.
      */
     public static boolean answersPlainHttp(Values balancer) {
         return redirects(balancer)

@@ -118,11 +118,11 @@ public final class UnreadableDefinitions {
     }
 
     /**
-     * Extracts the routes from a container's invalid labels. If no route is recognisable, the path {@code /} on any
-     * host is assumed.
+     * Works out which routes a container with invalid labels was meant to serve, so that those routes can be blocked.
+     * If the labels contain no recognisable route, the path {@code /} on any host is assumed.
      *
      * @param labels the labels, without the prefix {@code scrimp.}
-     * @return a placeholder application for blocking the routes; see {@link ApplicationDefinition#closed}
+     * @return a placeholder application that blocks the routes; see {@link ApplicationDefinition#closed}
      */
     public static ApplicationDefinition inLabels(Map<String, String> labels, String name) {
         UnreadableDefinitions reader = new UnreadableDefinitions(name);
@@ -177,8 +177,8 @@ public final class UnreadableDefinitions {
             mayHaveDomain |= meaning.isEmpty();
         } else if (Set.of(DOMAINS, PATHS, LISTEN_PORT).contains(key)
                 && levels.stream().noneMatch(level -> CONDITIONS.contains(level.token()))) {
-            // Treat this nested key as a top-level key. The nesting probably comes from a missing bracket or wrong
-            // indentation.
+            // Outside a filter condition, these keys belong at the top level. This one is probably nested only because
+            // of a missing bracket or wrong indentation, so accept it anyway.
             meaning = key;
         }
         if (key.equals(NAME) && meaning.equals(NAME) && name.isPresent()) {

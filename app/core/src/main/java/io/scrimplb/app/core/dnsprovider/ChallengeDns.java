@@ -37,8 +37,8 @@ public final class ChallengeDns {
     private static final Duration PAUSE = Duration.ofSeconds(2);
 
     /**
-     * Extra time for a record to propagate after this load balancer has seen it. With anycast DNS, the CA may query a
-     * server that does not have the record yet.
+     * How much longer to wait after our own queries have found the record. With anycast DNS, many servers share one
+     * address, and the CA may reach one that does not have the record yet.
      */
     private static final Duration SPREADING = Duration.ofSeconds(5);
 
@@ -125,8 +125,10 @@ public final class ChallengeDns {
     /**
      * Returns the target of the CNAME record at {@code name}, or empty if there is none.
      *
-     * <p>Wildcard CNAMEs such as {@code *.example.com} are ignored when the DNS provider is external. A wildcard
-     * applies only to names without records, so it will stop applying once the challenge's TXT record is created.
+     * <p>The lookup may return a CNAME that really comes from a wildcard such as {@code *.example.com}. A wildcard
+     * matches only names that have no records, so it stops matching once the DNS provider adds our TXT record at {@code
+     * name}. Such a CNAME is therefore ignored. With the built-in name server, no record is added at a provider, so
+     * every CNAME counts.
      */
     private Optional<String> aliasOf(String name) throws IOException {
         Optional<String> alias = lookups.alias(name);
@@ -175,10 +177,10 @@ public final class ChallengeDns {
     }
 
     /**
-     * Waits until every name server of the zone has the record.
+     * Waits until the record is visible on each of the zone's name servers that this machine can reach.
      *
-     * <p>A name server that has never responded is skipped, because a firewall or NAT may hide it from this machine. If
-     * none responds, the record is looked up through the recursive resolvers instead.
+     * <p>A server that does not answer the first query is treated as unreachable, because a firewall or NAT may be in
+     * the way. If all are unreachable, this method waits until the recursive resolvers return the record instead.
      */
     public void await(TxtRecord record) throws IOException, InterruptedException {
         long start = time.nanos();

@@ -16,7 +16,8 @@ record DigitalOceanStore(JsonApi api) implements RecordListStore {
     @Override
     public Listing list(String zone, String name, String type, long ttlSeconds) throws IOException {
         String records = "/domains/" + zone + "/records";
-        // The query filter takes the full name, but the returned records have relative names.
+        // DigitalOcean expects the full name (www.example.com) in the query, but returns names relative to the zone
+        // (www).
         String relative = RecordStore.relativeName(name, zone);
         List<Entry> entries = api.list(records + "?type=" + type + "&name=" + name + "&per_page=200", "domain_records")
                 .valueStream()

@@ -121,7 +121,10 @@ final class DnsLookups {
         return Answer.NONE;
     }
 
-    /** Returns whether the resolvers see the record. They may have cached a negative response. */
+    /**
+     * Returns whether a lookup through the recursive resolvers finds the record. This can be false for a record that
+     * exists, if they have cached an earlier answer that it did not.
+     */
     boolean atResolvers(TxtRecord record) {
         try {
             return contains(resolve(record.name(), Type.TXT), record);

@@ -34,9 +34,10 @@ interface RecordListStore extends ProviderStore {
     JsonApi api();
 
     /**
-     * Lists the records with the given name and type.
+     * Lists the records with the given name and type, whatever their TTL.
      *
-     * @param ttlSeconds the desired TTL
+     * @param ttlSeconds the TTL that the records should have, used to mark those that need updating and to build the
+     *     update requests
      */
     Listing list(String zone, String name, String type, long ttlSeconds) throws IOException;
 

@@ -34,7 +34,10 @@ public interface RecordStore {
      * @param addresses the addresses, or empty to delete the records
      */
     record RecordSet(String zone, String name, String type, long ttlSeconds, List<InetAddress> addresses) {
-        /** Parses an IP address from the DNS provider. Returns empty unless this record set contains the address. */
+        /**
+         * Looks up an IP address, given as text, in this record set. Returns empty if the text is invalid or the set
+         * does not contain the address.
+         */
         Optional<InetAddress> find(String text) {
             return IpLiteral.parse(text).filter(addresses::contains);
         }

@@ -101,10 +101,12 @@ public final class FeatureContext {
     }
 
     /**
-     * Adds a check that passes once a feature has synchronized with the other load balancers.
+     * Adds a check that passes, by returning an empty list, once a feature has synchronized its state with the other
+     * load balancers.
      *
-     * <p>Until then, the process reports "not ready". After startup or a process pause, client requests are also
-     * delayed for up to a few seconds, to avoid using stale state.
+     * <p>While the check fails, the process reports "not ready". If the process has just started or has been frozen for
+     * a while, it also holds client requests until the check passes, for a few seconds at most, so as not to serve them
+     * from stale state.
      */
     public void addCatchUpCheck(Supplier<List<String>> check) {
         catchUpChecks.add(check);

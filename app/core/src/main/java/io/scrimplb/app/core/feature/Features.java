@@ -25,12 +25,13 @@ public final class Features implements AutoCloseable {
     private volatile boolean released;
 
     /**
-     * Creates the lifecycle manager.
+     * Creates the lifecycle manager. The lists {@code starting}, {@code leaving} and {@code stopping} each give the
+     * order of the features in one phase. Each must contain {@link #OTHERS}, which marks the position of the features
+     * that it does not name.
      *
      * @param all all features, in the order in which they are opened
      * @param stopping the order in which features are released and closed
-     * @throws IllegalArgumentException if {@code starting}, {@code leaving} or {@code stopping} lacks the placeholder
-     *     {@link #OTHERS}
+     * @throws IllegalArgumentException if one of the three lists lacks {@code OTHERS}
      */
     public Features(List<Feature> all, List<Feature> starting, List<Feature> leaving, List<Feature> stopping) {
         this.all = List.copyOf(all);
@@ -60,7 +61,8 @@ public final class Features implements AutoCloseable {
                 feature.start();
             }
         } catch (StartException | RuntimeException | Error e) {
-            // Clean up after an Error too, because a half-started process would neither serve nor exit.
+            // Close the features after any failure, even an Error. Otherwise those already started would keep the
+            // process alive although it cannot serve.
             close();
             throw e;
         }

@@ -13,8 +13,8 @@ import java.util.stream.Collectors;
  * consist of a single chunk.
  *
  * @param call the number that the requesting load balancer assigned to the request
- * @param hash the hash code of the whole text. A resent request may get two different answers, and the hash prevents
- *     their chunks from being mixed
+ * @param hash the hash code of the text before it was split. A request that is sent twice may get two different answers
+ *     with the same {@code call}, and the hash tells their chunks apart
  * @param index the position of this chunk, counted from 0
  */
 record Chunk(long call, int hash, int index, int count, String text) {
@@ -77,8 +77,8 @@ record Chunk(long call, int hash, int index, int count, String text) {
         /**
          * Adds a chunk, and returns the whole text once all of its chunks have arrived.
          *
-         * @param maxChars the length limit, which is rounded up to whole chunks. Longer texts are ignored to bound
-         *     memory use
+         * @param maxChars the approximate limit on the text's length, to bound memory use. A text is ignored if it has
+         *     more chunks than one of this length would need
          */
         Optional<String> add(Chunk chunk, int maxChars) {
             if (chunk.count == 1) {

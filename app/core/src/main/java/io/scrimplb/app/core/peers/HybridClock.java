@@ -10,11 +10,12 @@ import java.util.function.LongSupplier;
  * A hybrid logical clock (Kulkarni et al., 'Logical Physical Clocks', 2014) for ordering changes to shared state. A new
  * timestamp is later than every timestamp that the writer has seen. Thread-safe.
  *
- * <p>Each load balancer estimates the time on its peers' clocks, and uses the latest time. The estimates keep advancing
- * during a network partition, so changes on both sides are still ordered correctly.
+ * <p>Each load balancer remembers the offsets of its peers' clocks, and takes its timestamps from whichever clock is
+ * furthest ahead. The offsets remain usable during a network partition, so changes on both sides are still ordered
+ * correctly.
  *
- * <p>Load balancers send each other only their raw wall clock time. If they sent adjusted times, a clock error would
- * keep circulating after it was fixed.
+ * <p>Each load balancer reports only its own wall clock to its peers, never the adjusted time. Otherwise they would
+ * keep passing a fast clock's time to each other even after that clock was corrected.
  */
 public final class HybridClock {
     private final InstantSource wall;

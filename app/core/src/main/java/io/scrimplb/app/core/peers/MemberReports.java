@@ -33,7 +33,8 @@ public final class MemberReports<V> implements TableStorage<V> {
             Peers peers,
             Worker worker,
             BiConsumer<Member, V> receiver) {
-        // Prefix each report with "=", so that a report with empty text is not decoded as "no report".
+        // The empty string stands for "no report". A real report may also encode to an empty string, so prefix every
+        // report with "=" to tell them apart.
         Codec<List<V>> optional = new Codec<>(
                 reports -> reports.isEmpty() ? "" : "=" + codec.encoder().apply(reports.get(0)),
                 text -> text.isEmpty() ? List.of() : List.of(codec.decoder().decode(text.substring(1))));

@@ -30,7 +30,10 @@ public final class PauseDetector {
         this.calledAt = millis.getAsLong();
     }
 
-    /** Returns whether the process was paused and has not yet caught up. Must be called at least once a second. */
+    /**
+     * Returns whether the process was paused and has not yet caught up with its peers. Must be called at least once a
+     * second, because a long gap between calls is taken to be a pause.
+     */
     public synchronized boolean isStale() {
         long now = millis.getAsLong();
         if (now - calledAt >= PAUSE_MILLIS) {

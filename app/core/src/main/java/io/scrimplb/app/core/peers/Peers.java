@@ -31,8 +31,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Carries all messages to and from the other load balancers. Thread-safe.
  *
- * <p>Messages sent before the first cluster view arrives are dropped. Membership changes and incoming messages keep
- * their relative order if the same worker handles both.
+ * <p>Outgoing messages are dropped until we have received the first list of cluster members. A feature that subscribes
+ * to both messages and membership changes with the same worker receives them in the order in which they arrived.
  */
 public final class Peers implements MembershipEvents {
     private static final Logger log = LoggerFactory.getLogger(Peers.class);

@@ -25,8 +25,8 @@ final class PendingCall<Q, A> {
     private final Map<String, Chunk.Assembler> awaited = new LinkedHashMap<>();
 
     /**
-     * The members whose answer is still arriving, meaning that a chunk has come in since the last retry. The next retry
-     * skips these members.
+     * The members that have sent part of their answer since the request was last sent. The request is resent
+     * periodically to members that have not answered, but the next resend skips these, since their answer is under way.
      */
     private final Set<String> sending = new HashSet<>();
 

@@ -55,8 +55,8 @@ public final class ReplicatedTable<V> implements AutoCloseable {
     }
 
     /**
-     * Starts replicating without affecting readiness, so clients are served even before the peers' entries have been
-     * fetched. The storage must already be loaded.
+     * Starts replicating a table that need not be up to date before clients are served. The load balancer can become
+     * ready while it is still fetching entries from its peers. The local storage must already be loaded.
      */
     public void open() {
         open(null);
@@ -256,8 +256,9 @@ public final class ReplicatedTable<V> implements AutoCloseable {
                 return;
             }
             Optional<PeerView> view = peers.view();
-            // Answers may still be arriving. Each answer updates "failures" first and "answered" second. Read the two
-            // in reverse order, so that a failed peer is never counted as successful.
+            // A peer counts as successful if it is in "answered" but not in "failures". Answers may still be arriving,
+            // and each updates "failures" first. Copy "answered" first, so that we cannot see a peer's answer but miss
+            // its failure.
             Set<String> finished = Set.copyOf(answered);
             Map<String, String> reasons = new HashMap<>(failures);
             localFailure.ifPresent(

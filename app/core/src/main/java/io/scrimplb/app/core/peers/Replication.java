@@ -22,7 +22,10 @@ public record Replication(
         missing = Map.copyOf(missing);
     }
 
-    /** Creates a result. The result is provisional if the change has not reached a majority of the load balancers. */
+    /**
+     * Creates a result from the load balancers that have saved the change ({@code on}) and those that have not ({@code
+     * missing}). Sets {@code isProvisional} unless more than half have saved it.
+     */
     public Replication(Set<String> on, Map<String, String> missing) {
         this(on, missing, on.size() <= missing.size());
     }

@@ -44,8 +44,9 @@ public final class Roster implements AutoCloseable {
     static final int MAX_ENTRIES = 50;
 
     /**
-     * The table that load balancers use to exchange rosters, with a whole roster in one entry. Rosters also carry the
-     * sender's current time, so they are fetched even when unchanged.
+     * The table that load balancers use to exchange rosters, with a whole roster in one entry. A roster is fetched even
+     * if its members have not changed, because it also carries the sender's current time, which keeps the peers'
+     * logical clocks in step.
      */
     private static final TableDefinition<RosterMessage> DEFINITION = TableDefinition.of(
                     "roster", RosterMessage.CODEC.lines(), message -> "roster")
@@ -134,15 +135,15 @@ public final class Roster implements AutoCloseable {
             // like an absent peer.
             change(one -> one.address().equals(self), State.FORGOTTEN);
             self = address;
-            // Force the roster to be saved with the new address. Otherwise, after a restart, this load balancer could
-            // mistake its own entry for an absent peer.
+            // Force a save, so that the file records our new address. After a restart, we need that address to tell our
+            // own entry from the entry of an absent peer.
             saved = List.of();
         }
         present = new HashMap<>();
         view.all().forEach(member -> present.put(address(member), member));
         view.joined().forEach(this::activate);
-        // Stop tracking a draining process when a new member joins from the same address. The reuse of its port shows
-        // that the old process has exited.
+        // We track processes that have left the cluster but may still be finishing requests. If a new member joins with
+        // the address and port of such a process, take that as a sign that the process has exited.
         view.joined()
                 .forEach(member ->
                         finishing.values().removeIf(one -> one.address().equals(address(member))));
@@ -310,9 +311,11 @@ public final class Roster implements AutoCloseable {
     }
 
     /**
-     * Returns the load balancers that have disappeared unexpectedly. A handover to a new process does not count.
+     * Returns the load balancers that have left the cluster without announcing either a shutdown or a handover to a new
+     * process.
      *
-     * @return a map whose keys are display names. Each value can be passed to {@link #forget}
+     * @return a map from each load balancer's display name to the name or address by which {@link #forget} identifies
+     *     it
      */
     public synchronized Map<String, String> lost() {
         Map<String, String> lost = new TreeMap<>();
@@ -350,8 +353,8 @@ public final class Roster implements AutoCloseable {
     }
 
     /**
-     * Summarizes the replication of a local change. The local write is assumed to have succeeded, unless it is listed
-     * as a failure.
+     * Reports which load balancers have saved a change made here, and why the others have not. This load balancer
+     * counts as having saved it unless its own ID is in {@code reasons}.
      *
      * @param stored the IDs of the peers that have saved the change
      * @param reasons the failures, as a map from load balancer ID to error message
@@ -374,8 +377,8 @@ public final class Roster implements AutoCloseable {
             return new Replication(Set.of("this load balancer"), missing, true);
         }
         if (entries.size() == 1 && missesSeed.getAsBoolean()) {
-            // We know of no peers, but one of the seed addresses is unreachable. There may be a peer at that address,
-            // forgotten after a disk wipe for example. Report that the change has not reached this peer.
+            // The roster lists no peers, but it may be incomplete, for example if our disk was wiped. One of the seed
+            // addresses is unreachable, so assume that there is a peer at that address and that it lacks the change.
             missing.put("a load balancer at a seed", "cannot be reached");
         }
         return new Replication(on, missing);

@@ -13,10 +13,10 @@ import java.util.stream.Stream;
 /**
  * Describes the entries of a {@link ReplicatedTable}, and how load balancers exchange them.
  *
- * @param name the prefix of the table's topics; at most 16 characters
+ * @param name the table's name, with which the topics of its cluster messages begin; at most 16 characters
  * @param key returns an entry's key, which is never empty
- * @param version returns an entry's version, such as a timestamp or a {@link #hash}. The version must change whenever
- *     the entry changes. Versions are compared only for equality
+ * @param version returns a number that changes whenever the entry changes, such as a timestamp or a {@link #hash}. It
+ *     is used to detect that two copies differ, not to decide which is newer
  * @param maxEntryChars the maximum length of an encoded entry
  */
 public record TableDefinition<V>(
@@ -38,8 +38,8 @@ public record TableDefinition<V>(
          */
         DIFFERENCES,
         /**
-         * Fetches the entries that differ from the local ones, but only if the peer's table has changed since the last
-         * fetch.
+         * Like {@code DIFFERENCES}, but fetches only if the peer's table has changed since the last fetch. An entry
+         * that we reject is therefore not fetched again at every synchronization.
          */
         NEW_DIFFERENCES,
         /**
@@ -53,8 +53,8 @@ public record TableDefinition<V>(
      * The timing of table synchronization.
      *
      * @param interval how often to send the table's checksums, which let peers detect missed changes
-     * @param timeout how long to wait for a peer's response. After a timeout, startup continues without that peer's
-     *     entries
+     * @param timeout how long to wait for a peer's response. This also limits how long an unresponsive peer can delay a
+     *     load balancer that is fetching the table at startup
      */
     public record Timing(Duration interval, Duration timeout) {}
 
@@ -123,8 +123,8 @@ public record TableDefinition<V>(
     }
 
     /**
-     * Exports entries for {@code peer}, in order, until one message is full. The first entry is always included, even
-     * if it is too large.
+     * Returns as many leading entries as fit in one batch, converted for sending to {@code peer}. If the first entry
+     * alone exceeds the batch size, it is returned by itself, so that the transfer always makes progress.
      */
     List<V> firstBatch(List<V> entries, TableStorage<V> storage, String peer) {
         List<V> batch = new ArrayList<>();

@@ -53,7 +53,10 @@ final class TableExchange<V> {
      */
     private static final int MAX_PAGE_ENTRIES = 400;
 
-    /** Minimum number of times that an unanswered request is sent before it times out. */
+    /**
+     * An unanswered request is resent until it times out. The resend interval is chosen so that at least this many
+     * attempts fit within the timeout.
+     */
     private static final int ATTEMPTS = 20;
 
     private static final Duration MAX_RESEND_INTERVAL = Duration.ofMillis(500);
@@ -72,10 +75,12 @@ final class TableExchange<V> {
     private record Digests(List<Long> shards) {}
 
     /**
-     * Asks a peer for the entries in a key range that the requester lacks.
+     * Asks a peer for those entries in a key range that the requester lacks. The reply includes the key after which the
+     * requester should continue.
      *
-     * <p>If {@code summed} is true, the peer only compares checksums and sends no entries. Its reply contains the key
-     * {@code last} if the range is identical, or the key {@code after} if the range must be fetched.
+     * <p>If {@code summed} is true, the peer only compares checksums and sends no entries. On a match, it replies with
+     * the key {@code last}, so the range is skipped. Otherwise it replies with {@code after}, so the range is requested
+     * again.
      *
      * @param after the exclusive start of the range
      * @param last the inclusive end of the range, or empty for the end of the shard
@@ -139,11 +144,12 @@ final class TableExchange<V> {
     private Worker.Scheduled pauseChecks = Worker.Scheduled.NONE;
 
     /**
-     * The inputs of the readiness check, for a table that must be up to date before clients are served.
+     * What is needed to decide whether a table is up to date, for tables without which the load balancer must not serve
+     * clients.
      *
-     * @param isCaughtUp tests whether this load balancer has received all shared state. Once that is true, new peers do
-     *     not affect readiness
-     * @param roster lists the unreachable load balancers. The table may have missed their changes
+     * @param isCaughtUp tests whether this load balancer has received all shared state. From then on, it stays ready
+     *     while it fetches the entries of a newly joined peer
+     * @param roster lists the unreachable load balancers, whose changes may be missing from the table
      */
     record Readiness(BooleanSupplier isCaughtUp, Roster roster) {}
 
@@ -181,7 +187,8 @@ final class TableExchange<V> {
     /**
      * Starts exchanging entries with the peers.
      *
-     * @param gate the inputs of the readiness check, or null if the load balancer can be ready without this table
+     * @param gate used to decide when the table has caught up with the peers, so that the load balancer may report
+     *     itself ready; null if readiness does not depend on this table
      */
     void open(@Nullable Readiness gate) {
         readiness = gate;
@@ -208,8 +215,8 @@ final class TableExchange<V> {
     }
 
     /**
-     * Merges entries into the storage. Once the table has entries, its checksums are sent to the peers periodically.
-     * Must be called on the worker.
+     * Merges entries into the storage, then starts or stops the timer that sends the table's checksums to the peers.
+     * (An empty table needs no such timer.) Must be called on the worker.
      */
     CompletableFuture<?> merge(Optional<Member> sender, List<V> entries) {
         CompletableFuture<?> inForce = storage.merge(sender, entries);
@@ -267,8 +274,9 @@ final class TableExchange<V> {
     }
 
     /**
-     * Returns whether this table needs to detect process pauses, such as VM migrations. It does if readiness depends on
-     * the table and the cluster has other load balancers. May be called on any thread.
+     * Returns whether to watch for process pauses, such as VM migrations, during which the table may miss updates. This
+     * is needed only if there are other load balancers, and this one must have an up-to-date table to report itself
+     * ready. May be called on any thread.
      */
     private boolean needsPauseChecks() {
         Readiness gate = readiness;
@@ -348,7 +356,8 @@ final class TableExchange<V> {
 
     private void offer(List<Shard<V>> shards) {
         if (definition.fetch() == TableDefinition.Fetch.EVERYTHING) {
-            // Send the entries instead of their digests, because the peers would fetch every entry anyway.
+            // This table is always transferred in full. Sending checksums first would save nothing, so send the entries
+            // right away.
             shards.forEach(shard -> push(shard.entriesAfter("").toList()));
         } else if (shards.stream().anyMatch(shard -> shard.digest() != 0)) {
             offers.send(peers.otherIds().stream().filter(storage::isSharedWith).toList(), digestsOf(shards));
@@ -356,10 +365,11 @@ final class TableExchange<V> {
     }
 
     /**
-     * Compares a peer's periodic checksums with the local table, and fetches the peer's entries on a mismatch.
+     * Compares the checksums that a peer sends periodically with the local table, and fetches the peer's entries on a
+     * mismatch.
      *
-     * <p>A match does not prove that the table is up to date. After a pause of this process, the received checksums may
-     * be old.
+     * <p>On a match, the table is deliberately not marked as up to date. If this process was paused, the checksums may
+     * have been waiting in a queue while the peer's table changed.
      */
     private void receiveOffer(Member sender, Digests offered) {
         withShards(local -> {
@@ -445,7 +455,8 @@ final class TableExchange<V> {
             return Peers.noAnswer();
         }
         if (request.mutual() && silent.remove(requester.id())) {
-            // This peer was unresponsive earlier, but is evidently using the table now. Retry fetching its entries.
+            // This peer did not answer our earlier requests, perhaps because it did not have the table yet. Its own
+            // request shows that it has the table now, so try again to fetch its entries.
             new Comparison(requester).start(false);
         } else if (request.mutual() && others.contains(requester)) {
             compareWith(requester);
@@ -511,8 +522,8 @@ final class TableExchange<V> {
         }
 
         private void askForDigests(boolean mutual) {
-            // A peer that has never answered might not have this table, so ask it only once. Keep resending only if
-            // this load balancer's readiness depends on the table.
+            // Requests are normally resent until they are answered or time out. A peer that has ignored us before might
+            // not have this table at all, so skip the resending, unless we need the table in order to become ready.
             boolean once = readiness == null && silent.contains(peer.id());
             ask(
                     once ? digestQuestion.withResendInterval(Duration.ZERO) : digestQuestion,
@@ -520,8 +531,9 @@ final class TableExchange<V> {
                     answer -> {
                         digests = answer.shards();
                         if (isStale()) {
-                            // This process was paused and may have missed changes. Stay "not ready" until the peer's
-                            // entries have arrived, even if the pause detector times out first.
+                            // This process was paused and may have missed changes. The pause detector keeps us "not
+                            // ready" for a limited time only. Since this peer is answering, stay "not ready" until its
+                            // entries have arrived.
                             awaited.add(peer.id());
                         }
                         if (digests.stream().allMatch(digest -> digest == 0)) {

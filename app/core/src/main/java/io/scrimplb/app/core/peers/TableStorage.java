@@ -24,8 +24,8 @@ public interface TableStorage<V> {
     }
 
     /**
-     * Returns the current entries, usually as a {@link TableDefinition#snapshot}. All load balancers must divide the
-     * keys into shards in the same way.
+     * Returns the current entries, divided into shards. Implementations usually call {@link TableDefinition#snapshot}.
+     * Load balancers compare their tables shard by shard, so a key must fall into the same shard on all of them.
      */
     CompletableFuture<List<Shard<V>>> read();
 

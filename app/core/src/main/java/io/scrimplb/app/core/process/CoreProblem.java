@@ -131,8 +131,8 @@ public enum CoreProblem implements ProblemCode {
                             + " token with 'scrimp revoke {name}'.")
             .withCondition(Problem.EXPIRY)),
     /**
-     * Replaces {@code BACKEND_GONE} for a backend that was installed together with a load balancer. The Linux package
-     * generates such a backend's name, so the hint explains how to find the name.
+     * A variant of {@code BACKEND_GONE} for a backend that the Linux package installed alongside a load balancer. Its
+     * name was generated, so the hint tells the operator how to look the name up before revoking the backend.
      */
     PACKAGED_BACKEND_GONE(warning(
                     "backend",

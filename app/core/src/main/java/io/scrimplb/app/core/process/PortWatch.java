@@ -19,11 +19,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 
 /**
- * Checks whether programs are listening on their ports, without making a connection that the programs would notice.
- * Thread-safe.
+ * Checks whether programs are listening on their ports. Thread-safe.
  *
- * <p>Local ports are looked up in the kernel's {@link SocketTable}. A TCP port that is not listed there, or is on
- * another host, is tested with the {@link Prober}.
+ * <p>A local port is first looked up in the kernel's {@link SocketTable}, which does not disturb the program. A TCP
+ * port that is not listed there, or is on another host, is tested over the network with the {@link Prober}.
  *
  * <p>A UDP port on another host cannot be checked, and is assumed to be open.
  *
@@ -58,9 +57,10 @@ public final class PortWatch<T> {
     private static final int MISSES = 2;
 
     /**
-     * Describes why a program is unreachable.
+     * Describes a failure to find a program listening at its expected address.
      *
-     * @param instead another local address on which the same port is open, if any
+     * @param instead another local address on which the same port is open, if any. It suggests that the program is
+     *     bound to the wrong address
      */
     public record Silence(Prober.Result result, Optional<InetAddress> instead) {}
 
@@ -80,8 +80,9 @@ public final class PortWatch<T> {
         boolean done;
 
         /**
-         * The result of {@link SocketTable#counts} at the last successful check. As long as the machine's socket counts
-         * stay the same, the program is probably still listening.
+         * The machine-wide socket totals ({@link SocketTable#counts}) when the program was last found listening. If
+         * they are unchanged at the next check, its socket is probably still open, and the search of the kernel's
+         * socket table can be skipped.
          */
         String counts = "";
 
@@ -131,7 +132,10 @@ public final class PortWatch<T> {
         return Collections.unmodifiableMap(silent);
     }
 
-    /** Returns whether any watched program is due for a check or is not listening. If so, call {@link #look}. */
+    /**
+     * Returns whether {@link #look} should be called now. That is the case if a check is due or was skipped, or if any
+     * program is currently reported as not listening.
+     */
     public synchronized boolean isBusy(long nowNanos) {
         for (Target target : targets.values()) {
             if (!target.done && nowNanos - target.dueNanos >= 0) {
@@ -171,8 +175,9 @@ public final class PortWatch<T> {
             }
             target.counts = "";
             if (isInTables(target, tables)) {
-                // Remember the kernel's socket counts. If they are unchanged next time, we can skip the lookup. This
-                // shortcut is unsafe for UDP, where a socket can stop listening without changing the counts.
+                // Remember how many sockets the machine has. If the numbers are the same at the next check, we assume
+                // that the program is still listening and skip the lookup. Do this only for TCP, because a UDP socket
+                // can stop listening without affecting the numbers.
                 target.counts = target.udp ? "" : counts;
                 target.listedNanos = nowNanos;
                 found(program, target, Prober.Result.LISTENING, nowNanos);

@@ -12,8 +12,9 @@ import java.util.function.Supplier;
 /**
  * Holds one component's current problems, and remembers when each was first seen. Thread-safe.
  *
- * <p>Two reports describe the same problem if their subject and condition are equal. If there is no condition, the
- * message is compared instead.
+ * <p>Some problems name a condition of their subject, such as "down". Two reports with the same subject and condition
+ * are the same problem, even if their messages differ. Problems that name no condition are compared by subject and
+ * message.
  */
 public final class Problems implements Supplier<List<Problem>> {
     /** Maximum number of problems kept by {@link #report}. The oldest is evicted first. */

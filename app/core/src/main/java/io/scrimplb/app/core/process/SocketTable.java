@@ -77,8 +77,8 @@ public final class SocketTable {
                 found.addAll(
                         table.startsWith("udp")
                                 ? read(table, columns -> columns[STATE].equals(UNCONNECTED), false)
-                                // The kernel lists listening sockets first. Skip the rest of the table, which can be
-                                // very long.
+                                // The kernel lists listening TCP sockets first, so stop at the first socket in another
+                                // state. The table can be very long.
                                 : read(table, columns -> columns[STATE].equals(LISTENING), true));
             } catch (IOException e) {
                 // Discard the partial result. Callers would wrongly assume that it is complete.
@@ -97,8 +97,8 @@ public final class SocketTable {
     }
 
     /**
-     * Returns true if the UDP port at this address is known to be closed. Only local addresses can be checked. Probing
-     * a remote port would be inconclusive, because an application need not respond to a datagram.
+     * Returns true if the address is on this machine and the kernel's socket table shows no UDP socket for it. Returns
+     * false for a remote address, or if the table is unavailable.
      */
     public static boolean isUdpPortClosed(InetSocketAddress target) {
         return isAvailable()

@@ -40,8 +40,8 @@ public interface ConfigurationRules {
     }
 
     /**
-     * Waits up to a few seconds for the current configuration to take effect. Returns false on timeout. The store never
-     * calls this method, so blocking here does not hold up the store.
+     * Blocks for up to a few seconds until the current configuration has taken effect. Returns false on timeout. Unlike
+     * the validation methods, this method is never called on the store's thread, where blocking is forbidden.
      */
     default boolean awaitInForce() {
         return true;

@@ -3,13 +3,13 @@ package io.scrimplb.app.core.store;
 import java.util.List;
 
 /**
- * Records how a revision was created. The embedded store needs this information to merge concurrent changes. The
- * database store does not save it.
+ * Records how a revision was created, so that the embedded store can merge concurrent changes. The database store does
+ * not save this record.
  *
- * <p>For an edit, the record lists keys that were written but would not show up in a diff. For example, a key may have
- * been set to its existing value. That write must still override an earlier write on another load balancer.
+ * <p>When two load balancers write the same key, the later write wins. A diff does not reveal every write, however: a
+ * key may have been set to the value that it already had. For an edit, {@code keys} therefore lists such writes.
  *
- * <p>For a conflict, the record lists the keys that were overridden by a concurrent change.
+ * <p>The revision that loses is kept as a conflict. For a conflict, {@code keys} lists the keys that were overridden.
  *
  * @param keys JSON pointers (RFC 6901); the empty pointer means the whole document
  */
@@ -20,8 +20,8 @@ public record Provenance(Kind kind, List<String> keys) {
     public static final Provenance MERGE = new Provenance(Kind.MERGE, List.of());
 
     /**
-     * Maximum total length of the changed keys, so that a revision fits in a message. Beyond this length, the whole
-     * document is recorded as changed.
+     * Maximum total length of the key names listed in {@code keys}, so that a revision fits in a cluster message. A
+     * longer list is replaced with a single entry that stands for the whole document.
      */
     static final int MAX_KEY_CHARS = 2_000;
 
@@ -31,8 +31,8 @@ public record Provenance(Kind kind, List<String> keys) {
         /** A merge of two concurrent revisions. */
         MERGE,
         /**
-         * A backup of a revision whose values were overridden in a merge. The backup never becomes the current
-         * revision.
+         * A copy of a revision that lost to a concurrent change in a merge. It exists only to preserve the overridden
+         * values, and never becomes the current revision itself.
          */
         CONFLICT
     }

@@ -34,7 +34,10 @@ public record Revision(
         Instant time,
         String comment,
         Provenance provenance) {
-    /** The order of revisions in a history. It sorts by number first, so a wrong clock cannot disturb it. */
+    /**
+     * Orders revisions from oldest to newest. The revision number is compared before the timestamp, so a revision
+     * follows its parents even if its author's clock was wrong.
+     */
     public static final Comparator<Revision> HISTORY = Comparator.comparingLong(Revision::number)
             .thenComparing(Revision::time)
             .thenComparing(Revision::id);
@@ -105,8 +108,9 @@ public record Revision(
         add(all, author);
         add(all, Long.toString(time.toEpochMilli()));
         add(all, comment);
-        // IDs must survive a migration to the database, which drops the provenance field. So the hash normally omits
-        // that field. Conflict revisions can include it, because they are never migrated.
+        // For a conflict revision, also hash the keys listed in its provenance. No other revision's ID may depend on
+        // its provenance, because migrating to the database drops that field and must not change IDs. Conflict
+        // revisions are never migrated.
         if (provenance.kind() == Provenance.Kind.CONFLICT) {
             provenance.keys().forEach(lost -> add(all, lost));
         }

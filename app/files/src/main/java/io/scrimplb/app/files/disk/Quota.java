@@ -4,11 +4,12 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Divides a resource among applications and clients. Thread-safe.
+ * Divides a resource among applications and clients, so that heavy users always leave room for light users.
+ * Thread-safe.
  *
- * <p>One client can take up to a third of the capacity, and one application almost half. These limits shrink as the
- * resource runs out, so heavy users always leave room for light users. The exact rule is that after each reservation,
- * {@code free >= application's usage + client's usage}.
+ * <p>Each reservation counts toward the usage of both an application and a client. It is granted only if, afterwards,
+ * {@code free >= application's usage + client's usage}. A lone client of one application can therefore take a third of
+ * the capacity, and an application with many clients almost half. Both get less when others use the resource too.
  */
 public final class Quota {
     private final Map<String, Long> ofApplication = new HashMap<>();

@@ -40,8 +40,8 @@ public final class TemporaryFiles {
         REQUIRED,
 
         /**
-         * The file is only an optimization. Optional files get half of the usual limits, which leaves room for required
-         * files.
+         * The request can proceed without the file. Such a file is refused once usage reaches half of the limits on
+         * temporary files, which leaves the other half for {@code REQUIRED} files.
          */
         OPTIONAL;
 
@@ -85,7 +85,10 @@ public final class TemporaryFiles {
         return queue;
     }
 
-    /** Records a change in the memory used for data that could be kept in temporary files. */
+    /**
+     * Adjusts the number of bytes that transfers are buffering in memory. When the total gets too high, {@code
+     * isMemoryScarce} tells them to move their data to temporary files.
+     */
     public void countMemory(long change) {
         memoryBytes.addAndGet(change);
     }
@@ -173,7 +176,7 @@ public final class TemporaryFiles {
             try {
                 file.close();
             } catch (IOException ignored) {
-                // The descriptor is released anyway, and the contents are no longer needed.
+                // Even a failed close releases the file descriptor, and the file's contents are no longer needed.
             }
             bytes.release(application, client, size);
             files.release(application, client, 1);

@@ -40,12 +40,17 @@ final class CgiVariables {
 
     private CgiVariables() {}
 
-    /** @param bodyBytes the length of the body, which is ignored if the request announces none */
+    /**
+     * Returns the CGI variables for a request.
+     *
+     * @param bodyBytes the value for CONTENT_LENGTH. It is used only if the request's headers indicate that there is a
+     *     body
+     */
     static Map<String, String> of(RequestInfo request, ScriptContext context, PhpScript script, long bodyBytes) {
         Map<String, String> variables = new LinkedHashMap<>();
         variables.put("GATEWAY_INTERFACE", "CGI/1.1");
-        // Include "nginx" in the server name, because WordPress enables permalinks without index.php only on servers
-        // that it recognizes. Naming Apache would be wrong, since rewrite rules in .htaccess files are ignored here.
+        // WordPress puts index.php into its permalinks unless the server name mentions a server that it knows, such as
+        // nginx or Apache. We mention nginx because, like nginx, we ignore rewrite rules in .htaccess files.
         variables.put("SERVER_SOFTWARE", "Scrimp (like nginx)");
         // php-cgi refuses to run scripts without this variable.
         variables.put("REDIRECT_STATUS", "200");
@@ -106,28 +111,30 @@ final class CgiVariables {
      */
     private static void addUser(Map<String, String> variables, RequestInfo request, ScriptContext.User user) {
         if (user.name().isEmpty()) {
-            // Only an identity proxy or a filter can have set this header.
+            // Clients cannot forge Remote-User, because the load balancer strips it from their requests. If the header
+            // is present, a trusted authentication proxy or a filter has set it.
             variables.put("REMOTE_USER", request.header("Remote-User").orElse(""));
         } else {
             variables.put("REMOTE_USER", user.name());
             variables.put("AUTH_TYPE", user.scheme());
             if (user.scheme().equals("Basic")) {
-                // PHP normally takes the user name from the Authorization header, but we remove that header to hide the
-                // password.
+                // Set PHP_AUTH_USER ourselves. PHP would normally derive it from the Authorization header, but that
+                // header has been removed to hide the password from the script.
                 variables.put("PHP_AUTH_USER", user.name());
             }
         }
     }
 
     /**
-     * Adds the path variables.
+     * Adds the path variables. If the request path was rewritten, REQUEST_URI and SCRIPT_NAME depend on the kind of
+     * rewrite.
      *
-     * <p>Frameworks derive their base URL from REQUEST_URI and SCRIPT_NAME. If a rewrite points to the script or its
-     * directory, these variables are therefore based on the client's original path.
+     * <p>If the rewrite only leads to the script or its directory, they are based on the client's original path.
+     * Frameworks derive their public base URL from these variables.
      *
-     * <p>A rewrite can also select a route inside the application, for example by changing {@code /} to
-     * {@code /public/}. The script then sees the rewritten path. Otherwise, the client could reach the application's
-     * other routes.
+     * <p>If the rewrite confines the client to one part of the application, for example by changing {@code /} to {@code
+     * /public/}, they are based on the rewritten path. Frameworks also route by REQUEST_URI, so the original path would
+     * let the client reach the rest of the application.
      */
     private static void addPaths(
             Map<String, String> variables, String target, PhpScript script, ScriptContext.Mount mount) {
@@ -142,8 +149,8 @@ final class CgiVariables {
                 name = RequestPath.decode(mount.outside()) + name.substring(inside.length());
             }
             if (!mount.outside().isEmpty()) {
-                // The path already includes the prefix. Given this header, Symfony and Laravel would add the prefix
-                // again.
+                // Symfony and Laravel prepend X-Forwarded-Prefix to the path. We have just restored that prefix
+                // ourselves, so drop the header to keep it from appearing twice.
                 variables.remove("HTTP_X_FORWARDED_PREFIX");
             }
         }

@@ -20,7 +20,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class FastCgiExchange extends ChannelInboundHandlerAdapter {
 
-    /** How much a script may write after the end of its response. This stops endless output that no client reads. */
+    /**
+     * A script may keep writing after its response is complete. That output is discarded, and this limit keeps it from
+     * going on forever.
+     */
     private static final int MAX_SURPLUS_BYTES = 1024 * 1024;
 
     private static final int END_REQUEST = 3;

@@ -7,9 +7,9 @@ import java.util.List;
 @FunctionalInterface
 public interface InternalRedirect {
     /**
-     * Takes over the call, on which nothing has been sent yet.
+     * Sends the file in place of the script's response. Nothing has been sent to the client yet.
      *
-     * @param target the unchecked value of the header
+     * @param target the value of the script's {@code X-Accel-Redirect} header, not yet validated
      * @param kept the script's headers that also apply to the file, such as {@code Content-Disposition}
      */
     void serve(String target, List<HttpHeader> kept);

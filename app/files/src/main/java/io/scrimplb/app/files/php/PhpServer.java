@@ -91,7 +91,10 @@ public final class PhpServer {
         this.ofUploads = new ApplicationProblem(application, held);
     }
 
-    /** Answers a call by running a script. Must be called from a callback or task of the call. */
+    /**
+     * Answers the request that {@code call} represents by running a PHP script. Must be invoked on the event loop, from
+     * a callback or task that {@code call} is running.
+     */
     public void run(LoopCall call, PhpScript script, InternalRedirect redirect) {
         RequestInfo request = call.request();
         ScriptContext context =
@@ -238,10 +241,11 @@ public final class PhpServer {
     }
 
     /**
-     * Returns any problem with php-fpm's Unix socket. This method blocks.
+     * Checks php-fpm's Unix socket and returns any problem with it. Returns empty if php-fpm is reached over TCP.
+     * Blocks.
      *
-     * <p>If the last connection to php-fpm failed, this method also tries to connect again. Load balancers may have
-     * stopped sending requests, so nothing else would notice that php-fpm is back.
+     * <p>For either kind of address, this method also makes a test connection if the last connection failed. Load
+     * balancers may stop sending requests after a failure, so we would not otherwise notice that php-fpm has recovered.
      */
     public Optional<Problem> check() {
         if (stopped || ofConnection.get().isPresent()) {

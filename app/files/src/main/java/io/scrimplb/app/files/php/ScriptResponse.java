@@ -18,7 +18,8 @@ import org.jspecify.annotations.Nullable;
  * Turns the output of a script into the response. Output is passed on as soon as the client can take it, so streaming
  * works. Output that the client cannot take yet is spooled, so that the script can finish.
  *
- * <p>A channel handler may invoke any method except {@link #deliver}, which accesses the {@code LoopCall}.
+ * <p>{@link #deliver} writes to the client and must be run through {@code LoopCall.execute}. The other methods may be
+ * called directly from a channel handler.
  */
 final class ScriptResponse {
 
@@ -61,7 +62,10 @@ final class ScriptResponse {
         body.setListener(progress);
     }
 
-    /** Consumes the part of {@code content} that belongs to the response. */
+    /**
+     * Adds a chunk of the script's output to the response. Any bytes beyond the expected length of the body are left
+     * unread in {@code content}.
+     */
     void add(ByteBuf content) {
         served.trySuccess(true);
         if (output == Output.OPEN && !head.isComplete()) {
@@ -172,7 +176,8 @@ final class ScriptResponse {
                 StatusPage.send(call, 502);
             }
         } else if (output != Output.OPEN) {
-            // Answer with an error. Otherwise, the client would save the script's empty body as the downloaded file.
+            // The script sent an empty body with X-Sendfile, expecting the server to supply the file. That is not
+            // supported, so answer with an error rather than let the client download an empty file.
             php.log("X-Sendfile is not supported; make the application send X-Accel-Redirect, and set files.internal");
             StatusPage.send(call, 502);
         }

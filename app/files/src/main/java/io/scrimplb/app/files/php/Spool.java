@@ -30,8 +30,8 @@ final class Spool {
     private static final int PIECE_BYTES = 60 * 1024;
 
     /**
-     * Used instead of {@code MEMORY_BYTES} and {@code PIECE_BYTES} while memory is scarce. Transfers then slow down
-     * instead of being aborted.
+     * Replaces {@code MEMORY_BYTES} and {@code PIECE_BYTES} while memory is scarce. The smaller buffers slow transfers
+     * down, which is better than having to abort them for lack of memory.
      */
     static final int SCARCE_BYTES = 8 * 1024;
 
@@ -52,8 +52,8 @@ final class Spool {
     private long writePosition;
 
     /**
-     * The buffer size of the disk operation in progress, or 0 if there is none. During an operation, only its thread
-     * may access the file.
+     * The size of the buffer that a background thread is currently reading from or writing to the file, or 0 if there
+     * is none. While this is nonzero, no other thread may access the file.
      */
     private int busyBytes;
 
@@ -61,8 +61,9 @@ final class Spool {
     private long countedBytes;
 
     /**
-     * The amount of data in memory at which the spool is full. The limit is updated only when data is added, so the
-     * spool cannot become full without the writer noticing.
+     * The amount of data in memory at which the spool is full. A lower limit applies while memory is scarce, but it
+     * takes effect only when data is next added. If it dropped at any other time, the spool could become full without
+     * the writer noticing.
      */
     private int maxTailBytes = MEMORY_BYTES;
 
@@ -182,8 +183,8 @@ final class Spool {
             }
             piece = tail.readSlice(Math.min(pieceBytes(), tail.readableBytes()));
             if (tail.readableBytes() <= SCARCE_BYTES) {
-                // Copy the remaining bytes so that the large buffer can be freed. They are too few to ever be moved to
-                // the file.
+                // So few bytes remain that they will never be spilled to the file, yet they would keep the whole buffer
+                // in memory. Copy them to a small buffer, so that the large one can be freed.
                 tail = tail.isReadable() ? allocate(tail.readableBytes()).writeBytes(tail) : Unpooled.EMPTY_BUFFER;
             }
         }

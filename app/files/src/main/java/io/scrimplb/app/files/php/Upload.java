@@ -41,8 +41,8 @@ final class Upload {
     }
 
     /**
-     * Continues the upload. Reading from the client pauses during each disk write, so no write is pending when the body
-     * ends.
+     * Takes the next step of the upload: writes the buffer to disk if it is full, and otherwise reads more from the
+     * client. The two never overlap, so all disk writes have finished by the time the end of the body is read.
      */
     private void proceed() {
         call.holdMemory(body.memoryBytes());

@@ -38,8 +38,9 @@ public final class WorkerDemand {
     }
 
     /**
-     * Registers a new request. When the script first produces output or the request ends, the caller must complete the
-     * returned promise on {@code loop}.
+     * Starts tracking a PHP request. If the returned promise is not completed soon, the request is assumed to be
+     * waiting for a free php-fpm worker. The caller must therefore complete the promise, on {@code loop}, as soon as
+     * the script produces output or the request ends.
      */
     Promise<Boolean> addRequest(EventLoop loop) {
         Promise<Boolean> served = loop.newPromise();

@@ -18,8 +18,9 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Applies {@code .htaccess}, {@code internal} and {@code no-scripts-in} for one request. The rules are checked both for
- * the final file and for every symlink on the way, so that symlinks cannot bypass them.
+ * Checks one request against a site's {@code .htaccess} files and its {@code internal} and {@code no-scripts-in}
+ * settings. If the requested path leads through symlinks, the rules are checked for each symlink as well as for the
+ * file that it resolves to, so that symlinks cannot bypass them.
  */
 final class AccessRules {
 
@@ -76,8 +77,8 @@ final class AccessRules {
     }
 
     /**
-     * Returns whether any of the {@code places} is inside {@code directory}. Always returns false if {@code directory}
-     * contains the whole site.
+     * Returns whether {@code directory} contains at least one of the files in {@code places} and is neither the site's
+     * root directory nor an ancestor of it.
      */
     private boolean passesThrough(List<Place> places, Path directory) {
         try {

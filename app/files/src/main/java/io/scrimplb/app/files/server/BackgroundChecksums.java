@@ -32,8 +32,8 @@ final class BackgroundChecksums {
     static final int MAX_PENDING_PER_CLIENT = MAX_PENDING / 8;
 
     /**
-     * The size of the largest file that gets a complete checksum. Without a limit, a huge sparse file could occupy a
-     * thread for days.
+     * The maximum size of a file that is read in full to compute its checksum. A sparse file can be enormous without
+     * using disk space, and reading it could take days.
      */
     static final long MAX_FILE_BYTES = 64L << 30;
 
@@ -98,7 +98,8 @@ final class BackgroundChecksums {
             job.checksum().add(file, job.position(), end);
             valid = Stamp.of(job.entry()).equals(job.stamp());
         } catch (IOException unreadable) {
-            // The next request for the file either reports the error or schedules another attempt.
+            // Give up silently. If the file is still unreadable when a client next requests it, that request reports
+            // the error. Otherwise, that request schedules the checksum again.
             valid = false;
         }
         endTurn(valid, end);

@@ -26,10 +26,13 @@ record ByteRange(long first, long last) {
     }
 
     /**
-     * Parses a Range header.
+     * Parses a Range header. There are three possible results:
      *
-     * @return the ranges to send, or {@code Optional.empty()} to send the whole file. A list with no ranges means that
-     *     the header is malformed or unsatisfiable
+     * <ul>
+     * <li>a list of the ranges to send;
+     * <li>an empty list, if the ranges are malformed or unsatisfiable;
+     * <li>no list at all, if the header should be ignored and the whole file sent.
+     * </ul>
      */
     static Optional<List<ByteRange>> parse(String header, long size) {
         if (size == 0 || header.length() <= UNIT.length() || !header.regionMatches(true, 0, UNIT, 0, UNIT.length())) {

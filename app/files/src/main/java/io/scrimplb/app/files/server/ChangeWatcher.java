@@ -20,17 +20,18 @@ import java.util.Set;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds out whether files have changed without accessing their file system, which could block. It uses one inotify
- * descriptor for the life of the process, and no thread. Thread-safe; the lock is never held during disk I/O.
+ * Detects changes to files with inotify. Setting up a watch may block on the disk, but checking for changes does not.
+ * Uses one inotify descriptor for the life of the process, and no thread. Thread-safe; the lock is never held during
+ * disk I/O.
  *
- * <p>This class calls the native methods of the JDK's {@code WatchService} directly. This makes each change visible
- * immediately. The service itself delivers events later, on a background thread, so a request just after a deployment
- * could get a stale file. One hung disk would also block that thread for all sites.
+ * <p>The JDK's {@code WatchService} is unsuitable because it delivers events late, on a background thread. A request
+ * just after a deployment could get a stale file, and one hung disk would block that thread for all sites. This class
+ * calls the service's native methods directly instead, and so sees each change immediately.
  */
 final class ChangeWatcher {
     /**
-     * Maximum number of inotify watches. When it is reached, all watches are dropped. The value is half of the smallest
-     * default for {@code fs.inotify.max_user_watches}.
+     * Maximum number of inotify watches. At this limit, the watcher starts afresh: it removes all watches and reports
+     * every watched file as changed. The value is half of the smallest default for {@code fs.inotify.max_user_watches}.
      */
     static final int MAX_WATCHES = 4096;
 
@@ -41,7 +42,7 @@ final class ChangeWatcher {
     private static final Set<String> LOCAL_TYPES =
             Set.of("ext2", "ext3", "ext4", "xfs", "btrfs", "zfs", "f2fs", "tmpfs", "overlay", "squashfs", "erofs");
 
-    /** Linux limits both the number of symlinks in a path and the length of a path. */
+    /** Maximum number of symlinks to follow while resolving a path. Linux has the same limit. */
     private static final int MAX_LINKS = 40;
 
     private static final int MAX_PATH_BYTES = 4096;
@@ -226,7 +227,10 @@ final class ChangeWatcher {
             return parts.size();
         }
 
-        /** Resolves an absolute path to its real path, and watches each element before it is examined. */
+        /**
+         * Resolves the symlinks in an absolute path, and adds a watch for every path component on the way. Each watch
+         * is added before the component is read, so that no change can slip in between.
+         */
         private Path follow(Path path) throws IOException {
             Path current = Path.of("/");
             for (Path name : path) {

@@ -29,11 +29,14 @@ import java.util.function.Consumer;
 import java.util.regex.Pattern;
 
 /**
- * Provides access to an application's directory for one request. Access is confined to that directory and the
- * directories listed in {@code follow-links}. The application's directory is resolved again for each request, so a
- * deployment can replace it or the symlink that points to it. Most methods block.
+ * Provides access to the directory that an application serves. Only files in that directory, or in one listed in the
+ * {@code follow-links} setting, can be reached. Most methods block.
  *
- * <p>File names are treated as bytes regardless of the process locale, so each character in a path represents one byte.
+ * <p>Each request gets a new instance, which resolves the directory afresh. A deployment can therefore replace the
+ * directory or a symlink to it at any time.
+ *
+ * <p>In path strings, each character stands for one byte of the name on disk, so that the process locale does not
+ * matter.
  */
 final class DocumentRoot {
 
@@ -57,10 +60,11 @@ final class DocumentRoot {
     private final Optional<Entry> singleFile;
 
     /**
-     * The starting directory for opening files. It is the document root or an ancestor of the root.
+     * The trusted directory from which files are opened: the document root or one of its ancestors. Only the operator
+     * can create symlinks on the way to it.
      *
-     * <p>Symlinks leading to this directory are trusted, because only the operator can create them. Symlinks inside it
-     * are not followed when a file is opened.
+     * <p>Symlinks below it are resolved and checked when a file is looked up. The resolved path is then opened from
+     * here without following links, so that nobody can swap in a symlink after the check.
      */
     private final Path base;
 
@@ -68,8 +72,9 @@ final class DocumentRoot {
      * A regular file or directory that has been found.
      *
      * @param path the request path under which it was found
-     * @param real its real path, with symlinks resolved
-     * @param base the trusted directory from which it is opened
+     * @param real its path on disk, with symlinks resolved
+     * @param base a trusted directory that contains {@code real}. Opening the entry follows no symlinks below this
+     *     directory
      */
     record Entry(String path, Path real, BasicFileAttributes attributes, Path base) {
 
@@ -88,8 +93,8 @@ final class DocumentRoot {
         }
 
         /**
-         * Returns the file name after resolving symlinks, which may differ from {@link #name}. Only its ASCII
-         * characters are reliable.
+         * Returns the file name after resolving symlinks, which may differ from {@link #name}. Non-ASCII characters may
+         * be garbled, because the JVM decodes file names according to the locale.
          */
         String realName() {
             return String.valueOf(real.getFileName());
@@ -132,8 +137,8 @@ final class DocumentRoot {
         BasicFileAttributes attributes = attributes(real);
         this.root = attributes.isRegularFile() ? directoryOf(real) : real;
         this.base = allowed.base(root);
-        // The configured file may be a symlink. For a script, php-fpm gets the name of the link's target. Other files
-        // keep the configured name, because it determines their media type.
+        // If the configured file is a symlink, either of two names could be used. For PHP, use the name of the link's
+        // target, which is passed to php-fpm. Otherwise use the configured name, because it determines the media type.
         this.singleFile = attributes.isRegularFile()
                 ? Optional.of(
                         new Entry("/" + nameOf(settings.php().isPresent() ? real : directory), real, attributes, base))
@@ -146,8 +151,8 @@ final class DocumentRoot {
     }
 
     /**
-     * Returns the file to serve if the application consists of a single file. For such an application, {@link #find}
-     * always returns empty.
+     * Returns the file to serve if the {@code files} setting names a single file instead of a directory. In that case,
+     * use this method instead of {@link #find}, which always returns empty.
      */
     Optional<Entry> singleFile() {
         return singleFile;
@@ -268,8 +273,8 @@ final class DocumentRoot {
     }
 
     /**
-     * Returns the location of each symlink on the way to {@code entry}. The last element is always the entry's own
-     * location, even if a symlink has changed since the lookup.
+     * Returns the location of each symlink on the way to {@code entry}, followed by the location of the entry itself.
+     * The symlinks are read again, whereas the last element comes from the original lookup.
      */
     List<Place> trace(Entry entry) throws IOException {
         List<Place> places = isLinked(entry) ? trace(entry.path()) : new ArrayList<>();
@@ -277,14 +282,18 @@ final class DocumentRoot {
         return places;
     }
 
-    /** Returns whether a real path is in the root, or in a directory into which links may lead. */
+    /**
+     * Returns whether a resolved path lies inside the document root, or inside another directory that symlinks are
+     * allowed to point to.
+     */
     boolean contains(Path real) {
         return treeOf(real).isPresent();
     }
 
     /**
-     * Returns the parent from which {@code directory} inherits access rules. Rules above the document root are ignored,
-     * because projects often deny access to their top directory and publish only a subdirectory.
+     * Returns the parent directory from which {@code directory} inherits access rules, or empty if there is none.
+     * Inheritance stops at the document root. A project often denies all access in its top directory and uses a
+     * subdirectory as the document root, and inheriting that rule would block the whole site.
      */
     Optional<Path> parent(Path directory) {
         return Optional.ofNullable(directory.getParent())

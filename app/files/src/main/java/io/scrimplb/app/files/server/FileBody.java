@@ -15,7 +15,10 @@ final class FileBody implements Body {
     /** Estimated heap overhead of an open file. The same amount is added for each part of the response. */
     private static final int OVERHEAD_BYTES = 256;
 
-    /** A text followed by a range of the file. Either may be empty. */
+    /**
+     * A piece of the response body: literal text, such as a multipart boundary, followed by {@code length} bytes of the
+     * file starting at {@code position}. The text may be empty, and the length may be 0.
+     */
     record Part(String text, long position, long length) {}
 
     private final FileChannel file;

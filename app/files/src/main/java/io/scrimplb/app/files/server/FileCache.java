@@ -27,17 +27,19 @@ import org.jspecify.annotations.Nullable;
  * Caches the responses for small files that are requested often. All directories of a process share one cache.
  * Thread-safe.
  *
- * <p>A hit never accesses the file system, yet sees each deploy immediately, thanks to a {@link ChangeWatcher}.
- * Watching is worthwhile only for popular files, so the first request for a file merely records which paths to watch.
- * The second request starts watching before it reads anything, and stores its response.
+ * <p>A {@link ChangeWatcher} detects changes to cached files immediately, so a cache hit need not access the file
+ * system. Watching is worthwhile only for popular files, so a file is not cached until its second request. The first
+ * request merely records which paths to watch. The second starts watching them, then reads the file and stores the
+ * response.
  */
 final class FileCache {
     /** The size of the largest cached body. */
     static final int MAX_FILE_BYTES = 64 * 1024;
 
     /**
-     * How long a cached response stays valid without renewal. The short lifetime keeps the {@code Date} header
-     * accurate. It also catches changes that inotify does not report, such as a new mount.
+     * How long a cached response may be used before its files must be checked again. Most file changes are reported at
+     * once by inotify, but some, such as a new mount, are found only by this check. The short time also keeps the
+     * cached {@code Date} header accurate.
      */
     static final long LIFETIME_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -48,8 +50,8 @@ final class FileCache {
     private static final long RENEWAL_NANOS = LIFETIME_NANOS * 3 / 4;
 
     /**
-     * Maximum number of times that a cached response is renewed. One request then reads the file again, while other
-     * requests keep using the cache.
+     * How many times a cached response's lifetime may be extended by checking only the file's attributes. After that,
+     * one request rereads the file, while concurrent requests still get the cached response.
      */
     private static final int MAX_RENEWALS = 60;
 
@@ -90,8 +92,10 @@ final class FileCache {
             EncodedHead head, byte[] body, ChangeWatcher.Watched watched, int renewals, AtomicBoolean renewing) {}
 
     /**
+     * A cache entry. The first request for a file records only its sources; the response is stored on a later request.
+     *
      * @param sources the file and its compressed copies
-     * @param content null if the file has been requested only once
+     * @param content the cached response, or null if none has been stored yet
      */
     private record Entry(
             List<DocumentRoot.Entry> sources,
@@ -221,8 +225,8 @@ final class FileCache {
         }
 
         /**
-         * Starts watching the files that were used the last time this request was answered. Must be called before the
-         * files are read again. Blocks.
+         * Starts watching for changes to the files that a recent, identical request was answered from. Call this before
+         * reading the files, so that no change can go unnoticed between the read and the start of watching. Blocks.
          */
         void watch() {
             Entry entry = entries.get(key);

@@ -119,8 +119,8 @@ final class FileRequest {
             return sending(Response.of(refusal.status().code()));
         }
         if (answer instanceof Resolver.AddSlash) {
-            // Redirect GET and HEAD with 301, and other methods with 308. After a 301, a client would turn a POST into
-            // a GET.
+            // Redirect to the path with a trailing slash. Use 301 only for GET and HEAD. Other methods get 308, because
+            // a client may follow a 301 with GET instead of the original method.
             String query =
                     request.target().substring(withoutQuery(request.target()).length());
             return sending(Response.of(
@@ -135,7 +135,9 @@ final class FileRequest {
         Resolver.StaticFile found = (Resolver.StaticFile) answer;
         FileResponses responses = new FileResponses(root, site, request, mayBeMultipart);
         Response response = responses.negotiate(found, resolver);
-        // Do not cache fallbacks or symlinked files, because they depend on directories that the cache does not watch.
+        // The cache detects changes only along the path of the file that was served. So do not cache a file reached
+        // through a symlink, or a fallback file served in place of a missing one: a change elsewhere could make the
+        // response wrong.
         String ownPath = path.endsWith("/") ? path + found.file().name() : path;
         if (!responses.isProvisional()
                 && response.rest() == null
@@ -148,10 +150,12 @@ final class FileRequest {
     }
 
     /**
-     * Lets a load balancer find out or verify which file a request leads to. This matters when an index or fallback
-     * file is served, such as {@code /index.html} for {@code /}. See {@link LocalContent#FILE_HEADER}.
+     * Supports the load balancer's access check for a file that is served in place of the requested path, such as
+     * {@code /index.html} for {@code /}. The load balancer first asks which file would be served, and then lists the
+     * permitted files in the real request. See {@link LocalContent#FILE_HEADER}.
      *
-     * @return the response, or empty if the request should be served normally
+     * @return the answer if the request is such a question, a 503 if the file is not permitted, or empty to serve the
+     *     file
      */
     private Optional<Response> checkSubstitute(String substitute) {
         String checked = request.header(LocalContent.FILE_HEADER).orElse(null);
@@ -186,7 +190,8 @@ final class FileRequest {
 
     /** Sends the file that a script has named in {@code X-Accel-Redirect}, whatever the method of the request. */
     private void redirectInternally(String target, List<HttpHeader> kept) {
-        // An error page keeps only the script's cookies, because the script's other headers describe the file.
+        // If the file cannot be served, the error response still carries the script's cookies. It omits the script's
+        // other headers, because they describe the file.
         HttpHeader[] cookies =
                 kept.stream().filter(header -> header.is("Set-Cookie")).toArray(HttpHeader[]::new);
         Optional<String> path = decodedPath(target);
@@ -276,8 +281,8 @@ final class FileRequest {
     }
 
     /**
-     * Reports a read error as a problem. Two errors are ignored: an unavailable disk queue, and a file that was
-     * truncated during the download.
+     * Tells the operator that a file is unreadable. Does nothing if the error only means that the disk queue was
+     * unavailable, or that the file was truncated while it was being sent.
      */
     private void report(IOException cause) {
         if (!(cause instanceof DiskQueue.UnavailableException || cause instanceof EOFException)) {

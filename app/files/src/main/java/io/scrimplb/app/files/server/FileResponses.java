@@ -114,7 +114,10 @@ final class FileResponses {
         }
     }
 
-    /** Builds the response, and leaves the file open only if part of the body remains to be read. */
+    /**
+     * Opens the file and builds the response. The file is closed again before returning, unless the response still
+     * needs to read its body from it.
+     */
     private Response open(Entry entry, String type, Optional<String> encoding) throws IOException {
         FileChannel file = root.open(entry);
         Response response = null;
@@ -131,8 +134,8 @@ final class FileResponses {
             }
             encoding.ifPresent(name -> addIfAbsent("Content-Encoding", name));
             addIfAbsent("Accept-Ranges", "bytes");
-            // A compressed file cannot be sent as multipart, because the client would try to decompress the boundaries
-            // too.
+            // If several ranges of a compressed file are requested, send the whole file. Several ranges need a
+            // multipart body, and Content-Encoding would make the client try to decompress the part boundaries too.
             Optional<List<ByteRange>> ranges = request.header("Range")
                     .filter(header -> version.allowsRange(request))
                     .flatMap(header -> ByteRange.parse(header, size))

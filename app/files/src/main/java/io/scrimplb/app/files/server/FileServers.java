@@ -16,10 +16,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Creates the file servers of a process, which share a cache, their limits and a directory for temporary files.
+ * Creates the file servers of a process. They all share one cache, one set of limits and one directory for temporary
+ * files.
  *
- * <p>This is a separate class so that backends that serve no files never load {@link DirectoryServer}. A lambda in
- * {@code FilesModule} would load that type in every backend, and cause unneeded proxy classes to be preloaded.
+ * <p>Do not replace this class with a lambda in {@code FilesModule}. Every backend would then load {@link
+ * DirectoryServer} and several proxy classes, even if it serves no files.
  */
 public final class FileServers implements DirectoryServers {
     private static final Logger log = LoggerFactory.getLogger(FileServers.class);

@@ -21,18 +21,19 @@ import org.jspecify.annotations.Nullable;
 /**
  * Computes the ETag and other {@link Validators} of files. Thread-safe.
  *
- * <p>The ETag contains a checksum. Size and modification time are not enough, because reproducible builds give every
- * release the same timestamp. Inode numbers are unsuitable because they differ between machines.
+ * <p>The ETag contains a checksum of the content. Size and modification time are not enough, because reproducible
+ * builds give every release the same fixed timestamp.
  *
- * <p>For a large file, the checksum initially covers only samples. If the file's timestamp has fractional seconds, it
- * is assumed to be genuine and is added to the ETag. Otherwise, the file gets a temporary ETag based on its inode,
- * until {@link BackgroundChecksums} has read the whole file.
+ * <p>A large file takes too long to read during a request, so only samples of it are checksummed. Samples can miss a
+ * change, so the ETag needs another ingredient. A timestamp with fractional seconds is unlikely to have been fixed by a
+ * build, and is used for this purpose. Failing that, the inode is used. Inodes differ between machines, so such an ETag
+ * is replaced once {@link BackgroundChecksums} has read the whole file.
  */
 final class FileVersions {
 
     /**
-     * The size of the largest file whose complete checksum is computed during a request. Larger files are only sampled.
-     * The samples help to distinguish releases on read-only images, where even inode numbers can be equal.
+     * Maximum size of a file that is read in full during a request to compute its checksum. For a larger file, the
+     * request computes a checksum of a few sample blocks instead.
      */
     static final long CHECKSUM_BYTES = 8 << 20;
 
@@ -61,10 +62,16 @@ final class FileVersions {
         }
     }
 
-    /** A request path with its Last-Modified date. The path is hashed, because clients choose its length. */
+    /**
+     * A request path with its Last-Modified date. Only a hash of the path is stored, so that clients cannot use up
+     * memory by sending very long paths.
+     */
     private record DatedPath(int pathHash, long modified) {}
 
-    /** Stored instead of an ETag when several versions of a file have had the same Last-Modified date. */
+    /**
+     * A marker in {@code tagsByDate}, which normally maps a file's Last-Modified date to its ETag. It means that the
+     * file changed while its date stayed the same, so the date does not identify a single version.
+     */
     private static final String AMBIGUOUS = "";
 
     private final InstantSource clock;
@@ -80,8 +87,9 @@ final class FileVersions {
     /**
      * Returns the validators of an open file. Blocks.
      *
-     * @param encoding the encoding of a precompressed file. It gives the tag a suffix such as {@code .gzip}, which
-     *     deliberately differs from {@code -gzip}, the suffix for responses compressed by a load balancer
+     * @param encoding the encoding of a precompressed file, which is appended to the ETag after a dot ({@code .gzip}).
+     *     A load balancer that compresses a response itself uses a hyphen ({@code -gzip}), so the two versions never
+     *     share an ETag
      */
     Validators of(
             Entry entry,
@@ -110,8 +118,8 @@ final class FileVersions {
         boolean provisional = sampled && time.getNano() == 0;
         String tag = tag(size, checksum);
         if (provisional) {
-            // Obscure the inode number by mixing it with the change time. Security scanners warn about ETags that
-            // reveal inode numbers.
+            // The checksum covers only samples of the file, so add the change time and inode to tell versions apart.
+            // XOR the two, because security scanners warn about ETags that reveal an inode number.
             tag += "-"
                     + Long.toHexString(nanos(stamp.changed())
                             ^ Objects.hashCode(entry.attributes().fileKey()));
@@ -119,8 +127,8 @@ final class FileVersions {
             tag += "-" + Long.toHexString(nanos(time));
         }
         long modified = time.getEpochSecond();
-        // Keep recording the temporary ETag even after the final ETag is known. Otherwise, the file would appear to
-        // have two versions with the same date.
+        // A large file's ETag changes from a temporary to a final value once its full checksum is known. Always pass
+        // the temporary value to noteVersion(), which would mistake that change for new content with the same date.
         boolean timeIsReliable = !Validators.isPlaceholder(modified)
                 && noteVersion(new DatedPath(entry.path().hashCode(), modified), tag);
         Long complete = provisional && settled ? background.request(entry, stamp, size, client) : null;
@@ -144,9 +152,9 @@ final class FileVersions {
     }
 
     /**
-     * Records a file's ETag, and returns false if the file has had a different ETag with the same date. This detects
-     * builds that give every release the same timestamp. Such a timestamp looks just like a genuine one restored by tar
-     * or dpkg.
+     * Records a file's ETag, and returns false if the file has previously had a different ETag with the same
+     * modification date. In that case, the date cannot be used to tell whether the file has changed. This happens with
+     * builds that give every release the same timestamp.
      */
     private synchronized boolean noteVersion(DatedPath date, String tag) {
         String known = tagsByDate.get(date);

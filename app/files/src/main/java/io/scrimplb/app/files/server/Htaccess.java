@@ -41,8 +41,9 @@ record Htaccess(List<Rule> rules, boolean broken) {
     Htaccess with(Htaccess inner) {
         List<Rule> all = new ArrayList<>(rules);
         if (inner.denies("")) {
-            // The subdirectory denies all access, so drop inherited rules that allow particular file names. Apache
-            // would keep them.
+            // Rules for file names normally take precedence over rules for directories. In Apache, an inherited rule
+            // that allows a file name therefore applies even in a subdirectory that denies all access. We are
+            // deliberately stricter, and drop such rules.
             all.removeIf(rule -> rule.names() != null && !rule.denies());
         }
         all.addAll(inner.rules);

@@ -22,8 +22,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Parses the access rules in an {@code .htaccess} file. Rules that depend on the client or the request are reported as
- * ignored, and neither grant nor deny access.
+ * Parses the access rules in an {@code .htaccess} file. Only rules that allow or deny everyone are supported. A rule
+ * that depends on the client or the request neither grants nor denies access, and is reported as ignored.
  */
 final class HtaccessParser {
 
@@ -33,8 +33,8 @@ final class HtaccessParser {
     static final int MAX_BYTES = 512 * 1024;
 
     /**
-     * Heap limit for the cache of parsed files. A full cache is cleared completely, so that one site cannot occupy it
-     * permanently.
+     * Heap limit for the cache of parsed files, which all sites share. At the limit, the cache is emptied. If it merely
+     * stopped accepting entries, the first site to fill it would keep it forever.
      */
     static final int MAX_CACHED_BYTES = 2 * 1024 * 1024;
 
@@ -114,8 +114,9 @@ final class HtaccessParser {
     }
 
     /**
-     * Reads the {@code .htaccess} file in {@code directory}, if there is one. Symlinks are followed, because Debian's
-     * packages use them. A symlink could point to a secret file, so messages must never quote the contents.
+     * Reads the {@code .htaccess} file in {@code directory}, if there is one. The file may be a symlink, as it is in
+     * some Debian packages of web applications. A symlink could point to a secret file, so error and log messages must
+     * never quote the contents.
      *
      * @throws IOException if the file is unreadable or exceeds a limit
      */
@@ -144,7 +145,8 @@ final class HtaccessParser {
         HtaccessParser parser = new HtaccessParser(text, false);
         parser.readSection(null);
         if (parser.skippedLegacy && parser.rules.isEmpty() && parser.ignoredLines.isEmpty()) {
-            // The file only has rules for Apache 2.2. Apply them anyway, because they show what the author intended.
+            // The first pass skipped the sections meant for Apache 2.2, and found no other rules. Parse again with
+            // those sections included, because they show what the author intended.
             parser = new HtaccessParser(text, true);
             parser.readSection(null);
         }
@@ -231,7 +233,8 @@ final class HtaccessParser {
                 }
             }
             case "<limit" -> {
-                // The rules for GET decide whether files are published, so they are applied to all methods.
+                // Per-method rules are not supported. A block that lists GET controls who can read the files, so apply
+                // it to all methods. Any other block is ignored.
                 boolean coversGet = words.contains("GET");
                 ignoreIf(coversGet);
                 return readBlock(section, conditional || !coversGet);
@@ -284,7 +287,8 @@ final class HtaccessParser {
                 if (!conditional && arguments.matches("40[134] (\\^?/)?" + EVERY_PATH.pattern())) {
                     section.denyAll();
                 } else {
-                    // Rules for hidden names such as .git are not reported, because those names are never served.
+                    // Warn that this rule is ignored, unless it blocks hidden names such as .git, which are never
+                    // served anyway.
                     ignoreIf(arguments.matches("40[134] (?!/\\\\\\.).*"));
                 }
             }

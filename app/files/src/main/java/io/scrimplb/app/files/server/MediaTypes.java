@@ -120,8 +120,8 @@ final class MediaTypes {
     }
 
     /**
-     * Returns whether the file name denotes an asset, such as a script or an image. An HTML fallback page is no
-     * substitute for a missing asset.
+     * Returns whether the file name denotes an asset, such as a script or an image. Used to answer a request for a
+     * missing asset with 404 instead of a single-page application's HTML page.
      */
     static boolean isAsset(String name) {
         return ASSET_TYPE.matcher(of(name)).find();

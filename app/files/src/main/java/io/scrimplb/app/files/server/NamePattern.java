@@ -78,7 +78,8 @@ final class NamePattern {
 
     /** @throws IllegalStateException if matching this name has exceeded the step limit */
     boolean matches(Name name) {
-        // Steps are counted in Name.length(), which a lookahead calls only if the bounds are transparent.
+        // We limit the regex engine's work by counting its calls to Name.charAt() and Name.length(). With transparent
+        // bounds, every lookahead calls length(), so even one that reads no characters is counted.
         return pattern.matcher(name).useTransparentBounds(true).find();
     }
 

@@ -27,8 +27,8 @@ final class Resolver {
     private static final Pattern SOURCE = Pattern.compile("(?i)\\.(php[0-9s]?|phtml)(?![a-z0-9])");
 
     /**
-     * Matches .inc and .phar files. They are treated as source code if PHP is enabled, and as ordinary downloads
-     * otherwise.
+     * Matches .inc and .phar files. If PHP is enabled, they are assumed to contain the site's source code and cannot be
+     * downloaded. Otherwise they are served like any other file.
      */
     private static final Pattern INCLUDED_SOURCE = Pattern.compile("(?i)\\.(inc|phar)(?![a-z0-9])");
 
@@ -69,8 +69,9 @@ final class Resolver {
      * Decides what to serve for a request.
      *
      * @param path the decoded request path; see {@link RequestPath#decoded}
-     * @param wantsPage whether the client asks for HTML, as a browser does when it navigates. A path such as {@code
-     *     /projects/three.js} is then a route of a single-page application, and not a missing script
+     * @param wantsPage whether the client asks for HTML, as a browser does when it navigates. This matters in a
+     *     single-page application if a path looks like an asset but has no file, such as {@code /projects/three.js}. A
+     *     client that wants HTML gets the application's page, and other clients get 404
      */
     Answer resolve(String path, boolean wantsPage) throws IOException {
         if (root.singleFile().isPresent()) {
@@ -87,7 +88,8 @@ final class Resolver {
             return script.get();
         }
         if (DocumentRoot.isHidden(path)) {
-            // A path such as /wiki/.NET is a route of the application if there is no directory /wiki.
+            // Names that start with a dot are hidden files and normally get a 404. However, /wiki/.NET cannot be a file
+            // if there is no directory /wiki, so let the PHP application handle such a path as one of its routes.
             boolean isRoute =
                     hasFrontController() && !Files.exists(root.locate(path.substring(0, path.indexOf("/.") + 1)));
             return isRoute ? fallback() : NOT_FOUND;
@@ -97,7 +99,8 @@ final class Resolver {
             return isSinglePage() && !wantsPage && MediaTypes.isAsset(path) ? NOT_FOUND : fallback();
         }
         Answer answer = found.get().isDirectory() ? directory(found.get()) : file(found.get(), "");
-        // As in nginx and Caddy, a script cannot be reached through a directory whose name ends in .php.
+        // Do not run a script whose path is like /a.php/b.php, where a.php is a directory. As in nginx and Caddy, only
+        // the first segment that ends in .php can name a script.
         return answer instanceof Script && path.contains(SCRIPT + "/") ? missingScript() : answer;
     }
 
@@ -145,8 +148,9 @@ final class Resolver {
     }
 
     /**
-     * Finds the PHP script that {@code path} names, such as {@code /index.php} in {@code /index.php/blog}. The script
-     * is the first segment that ends in .php, unless that is a directory.
+     * Finds the PHP script that {@code path} names, such as {@code /index.php} in {@code /index.php/blog}. Only the
+     * first segment that ends in .php is considered. Returns empty if there is no such segment, or if it names a
+     * directory.
      */
     private Optional<Answer> script(String path) throws IOException {
         int at = (path + "/").indexOf(SCRIPT + "/");
@@ -170,9 +174,11 @@ final class Resolver {
     }
 
     /**
-     * Handles a request for a script that does not exist. The request goes to the front controller, if there is one.
-     * The missing path is never passed to php-fpm: given {@code /picture.jpg/x.php}, php-fpm would run the picture as a
-     * script.
+     * Handles a request for a PHP script that does not exist. Runs the site's fallback script if it has one, and
+     * otherwise answers 404.
+     *
+     * <p>The nonexistent path must never be passed to php-fpm, which shortens a path until it finds a file. Given
+     * {@code /picture.jpg/x.php}, it would run the picture as a script.
      */
     private Answer missingScript() throws IOException {
         return hasFrontController() ? fallback() : NOT_FOUND;

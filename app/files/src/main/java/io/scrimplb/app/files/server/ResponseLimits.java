@@ -8,14 +8,21 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Limits the expensive responses that a process sends at the same time. One client can use a third of each capacity,
- * and one application almost half; see {@link Quota}. Thread-safe.
+ * Limits how many expensive responses, such as large downloads, a process sends at the same time. Each kind of response
+ * has its own limit. A single client may use up to a third of that limit, and a single application almost half; see
+ * {@link Quota}. Thread-safe.
  */
 final class ResponseLimits {
     enum Kind {
-        /** A response that keeps a file open. Small files are read at once and do not count. */
+        /**
+         * A download that keeps its file open while it is being sent. This excludes small files, which are read into
+         * memory in one go.
+         */
         DOWNLOAD((int) Math.min(6144, FileLimit.OPEN_FILES / 2)),
-        /** A response with several ranges, which keeps the headers of all its parts in memory. */
+        /**
+         * A multipart response to a request for several byte ranges. It is expensive because the headers of all parts
+         * are kept in memory.
+         */
         MULTIPART(96),
         /** A directory listing, which keeps its names in memory or in a temporary file. */
         LISTING(192);

@@ -62,7 +62,8 @@ final class SiteSurvey {
             try {
                 survey.visit(survey.pending.remove());
             } catch (IOException ignored) {
-                // A directory that this process cannot read is not served either.
+                // Skip an unreadable directory. The file server cannot read it either, so it exposes nothing that we
+                // need to warn about.
             }
         }
         if (survey.incomplete || !survey.pending.isEmpty()) {

@@ -35,7 +35,8 @@ record Validators(String etag, Optional<String> provisionalTag, long modified, b
     }
 
     void addTo(List<HttpHeader> response, RequestInfo request) {
-        // Clients reject a 206 or 304 response whose tag differs from the tag of their copy.
+        // A client may have cached the file under the temporary ETag that was used before the checksum was known. If
+        // so, reply with that tag, because clients reject a 206 or 304 response with a different tag than their copy.
         String sent = provisionalTag.filter(tag -> isNamedBy(request, tag)).orElse(etag);
         response.add(new HttpHeader("ETag", sent));
         // Omit Last-Modified if the date is a placeholder such as 1970. Browsers cache a file for a tenth of its age,
@@ -57,7 +58,8 @@ record Validators(String etag, Optional<String> provisionalTag, long modified, b
 
     /**
      * Returns whether the request can be answered with 304 Not Modified. {@code If-Modified-Since} must equal the
-     * file's modification time exactly, because a rollback can move that time backwards.
+     * file's modification time exactly. An older file is not assumed to be unchanged, because the site may have been
+     * rolled back since the client cached it.
      */
     boolean isUnchanged(RequestInfo request) {
         return request.header("If-None-Match").isPresent()

@@ -14,8 +14,8 @@ import java.util.Set;
 /**
  * Settings of the orchestrator, which adds and removes machines.
  *
- * @param primary the name of the member that is allowed to scale. Empty if the cluster uses a database. Optional in a
- *     dry run
+ * @param primary the host name of the one member that may add and remove machines. Empty if the cluster has a database,
+ *     which is then used to elect that member. May also be empty in a dry run
  * @param groups the machine groups to scale, each with a unique name
  */
 public record OrchestratorConfig(Optional<String> primary, boolean dryRun, Optional<URI> prometheus, List<Group> groups)
@@ -34,9 +34,11 @@ public record OrchestratorConfig(Optional<String> primary, boolean dryRun, Optio
     /**
      * A group of interchangeable machines that is scaled as a unit.
      *
-     * @param application the application that the machines run; empty for the group of load balancers
-     * @param domains the domains that a new backend's join token allows; empty to allow any domain
-     * @param actuator empty only in a dry run
+     * @param application the application that the machines run; empty if the machines are load balancers
+     * @param domains the domains that a newly created backend may serve, as enforced by its join token; empty to allow
+     *     any domain
+     * @param actuator the provider that creates and removes the machines. It may be empty only in a dry run, which does
+     *     neither
      */
     public record Group(
             Optional<String> application,

@@ -183,8 +183,9 @@ public final class OrchestratorSchema implements ConfigSection {
                     "has no effect with the postgresql store, because the database then decides which"
                             + " orchestrator is in charge; remove the key");
         } else if (!database && !all.has(PRIMARY) && !all.is(DRY_RUN, dry -> dry)) {
-            // Only one orchestrator may add and remove machines. Without a database, an election could produce two
-            // winners during a network partition. So the operator must choose the orchestrator.
+            // Only one orchestrator may add and remove machines. With PostgreSQL, a lease in the database decides
+            // which. Otherwise the operator must name it, because an election among the members could have two winners
+            // during a network partition.
             problems.add(
                     all,
                     PRIMARY,

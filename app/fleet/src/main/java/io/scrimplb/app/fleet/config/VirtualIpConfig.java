@@ -6,12 +6,13 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Settings for virtual IP addresses, which are assigned to one load balancer at a time. Load balancers configured with
- * the same first address form a failover group.
+ * Settings for virtual IP addresses, which are held by one load balancer at a time and move to another if it fails.
  *
- * @param addresses the addresses, which always move together; never empty
+ * @param addresses the addresses, which always move together; never empty. The first address identifies the set, so all
+ *     load balancers that share the set must list the same address first
  * @param device the network interface; empty if the addresses are moved only by the operator's {@code hook} program
- * @param priority from 1 to 255. If no load balancer has the addresses, the one with the highest priority takes them
+ * @param priority from 1 to 255. When the addresses need a new holder, the load balancer with the highest priority
+ *     takes them
  */
 public record VirtualIpConfig(List<Address> addresses, Optional<String> device, Optional<Path> hook, int priority) {
     public VirtualIpConfig {

@@ -10,14 +10,15 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * The status that a load balancer sends to the cluster's name servers every second. Oversized values are truncated.
+ * The status message that load balancers exchange every second to decide which of them are listed in DNS. Oversized
+ * values are truncated.
  *
  * @param addresses the sender's public addresses; empty to stay out of DNS
  * @param weight the sender's weight in DNS answers, from 1 to {@value #MAX_WEIGHT}
  * @param replaced whether a new process is about to take over the sender's addresses
  * @param duty the sender's role in DNS
- * @param stopWaitMillis how long the receiver should delay its own shutdown to let DNS caches expire; 0 if there is no
- *     other load balancer
+ * @param stopWaitMillis if the receiver is told to stop, how long it should keep serving so that cached DNS answers
+ *     with its address can expire; 0 if no other load balancer could take its clients
  * @param leftOut the IDs of the load balancers to exclude from DNS, each with a duration in milliseconds
  * @param challenges the ACME TXT records to serve. Each key is a record's text, mapped to the record's name
  */
@@ -49,10 +50,7 @@ record DnsHeartbeat(
         NONE,
         /** The sender publishes the live load balancers in DNS, so it needs heartbeats from all of them. */
         WATCHES,
-        /**
-         * The sender asks all other load balancers for their heartbeats, and can also update records on an external
-         * name server.
-         */
+        /** Like {@code WATCHES}, but the sender can also update records on an external name server. */
         UPDATES
     }
 

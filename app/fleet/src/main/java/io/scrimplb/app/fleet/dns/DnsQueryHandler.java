@@ -20,8 +20,9 @@ import org.xbill.DNS.Section;
 import org.xbill.DNS.Type;
 
 /**
- * Builds responses to DNS queries (RFC 1035, with EDNS from RFC 6891). A response is never longer than its query unless
- * it contains zone data. Performs no I/O. Not thread-safe, except for {@link #counts}.
+ * Builds responses to DNS queries (RFC 1035, with EDNS from RFC 6891). To limit amplification attacks, only responses
+ * that carry records from the zone may be longer than the query. Performs no I/O. Not thread-safe, except for {@link
+ * #counts}.
  */
 final class DnsQueryHandler {
     /** Maximum size of a query or UDP response. This fits on any IPv6 path without fragmentation. */
@@ -141,7 +142,8 @@ final class DnsQueryHandler {
         try {
             Header header = new Header(wire);
             int additional = header.getCount(Section.ADDITIONAL);
-            // Check the counts before parsing, so that an attacker cannot make the parser read hundreds of records.
+            // Check the record counts in the header before parsing the rest, so that an attacker cannot make the parser
+            // read hundreds of records.
             if (header.getCount(Section.QUESTION) != 1
                     || header.getCount(Section.ANSWER) != 0
                     || header.getCount(Section.AUTHORITY) != 0

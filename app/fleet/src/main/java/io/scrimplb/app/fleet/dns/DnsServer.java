@@ -39,8 +39,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Manages the name server's sockets and its single thread. Thread-safe.
  *
- * <p>There is one UDP socket per local address. A wildcard socket might reply from the wrong address, and the client
- * would ignore the reply. All sockets use SO_REUSEPORT, so that a new process can start before the old one exits.
+ * <p>Clients ignore a reply unless it comes from the address that they queried. A socket bound to the wildcard address
+ * cannot guarantee that, so each local address gets its own UDP socket. All sockets use SO_REUSEPORT, so that a new
+ * process can start before the old one exits.
  */
 final class DnsServer implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(DnsServer.class);
@@ -65,7 +66,7 @@ final class DnsServer implements AutoCloseable {
     /**
      * Creates the server without opening any sockets.
      *
-     * @param virtual virtual IP addresses, which this host does not always hold
+     * @param virtual virtual IP addresses, which move between hosts and may currently be assigned to another host
      */
     DnsServer(InetSocketAddress address, List<InetAddress> virtual, Zone zone, DnsQueryHandler handler) {
         this.address = address;
@@ -139,7 +140,8 @@ final class DnsServer implements AutoCloseable {
                 try {
                     udp.put(each, bindUdp(each));
                 } catch (IOException e) {
-                    // Binding fails during the first second after an IPv6 address is added. The next call tries again.
+                    // This failure is expected for a newly added IPv6 address, which cannot be bound for about a
+                    // second. The next call to listen() tries again.
                     log.debug("{}", e.getMessage());
                 }
             }

@@ -53,10 +53,8 @@ public final class DnsService implements AutoCloseable {
      */
     private static final Duration SPREADING = Duration.ofSeconds(1);
     /**
-     * The deadline for opening the DNS port after startup.
-     *
-     * <p>Before the deadline, the port opens only when there are addresses to publish. During a restart, the old and
-     * new processes share the port, so opening early would attract queries that we cannot answer.
+     * The DNS port opens as soon as we have addresses to answer with, or at the latest this long after startup. We wait
+     * because, during a restart, we would otherwise take queries away from the old process before we can answer them.
      */
     private static final long LATEST_OPENING_NANOS = TimeUnit.SECONDS.toNanos(5);
     /**
@@ -194,8 +192,8 @@ public final class DnsService implements AutoCloseable {
      * Temporarily excludes a load balancer from DNS responses throughout the cluster. Does not block. The change takes
      * effect within a second, but resolvers may cache the address until its TTL expires.
      *
-     * <p>The exclusion is time-limited in case the caller crashes. A later call overrides the duration. If all live
-     * load balancers are excluded, the exclusions are ignored.
+     * <p>The exclusion expires by itself, so that it cannot become permanent if the caller crashes. A later call
+     * replaces the duration. Exclusions are ignored if they would leave no live load balancer to put in the response.
      *
      * @param id the load balancer's {@link Member#id}; may be our own
      * @param time the duration, at most 10 minutes; zero cancels the exclusion
@@ -306,8 +304,8 @@ public final class DnsService implements AutoCloseable {
         answers = next;
         boolean settled = live.isSettled(now);
         badAnswers.set(settled ? live.fault().stream().toList() : List.of());
-        // Normally one elected load balancer updates the external name server. If our last update failed, retry even if
-        // we are no longer elected. Otherwise our warning about the failure would never clear.
+        // Update the external name server if we are the load balancer elected to do so. Also keep trying if our last
+        // update failed, even if another has been elected since, because only a successful update clears our warning.
         boolean updates = (updater != null && updater.problem().isPresent())
                 || live.updater(view, now)
                         .filter(member -> member.id().equals(view.self().id()))

@@ -19,8 +19,8 @@ import java.util.concurrent.TimeUnit;
  */
 final class LiveBalancers {
     /**
-     * A load balancer is considered dead after three missed DNS heartbeats. For comparison, the cluster membership
-     * protocol can take 4 s or more to detect a failure.
+     * How long a load balancer may go without sending a heartbeat before it is considered dead for the purpose of DNS
+     * answers. This corresponds to three missed heartbeats.
      */
     static final long SILENCE_NANOS = TimeUnit.SECONDS.toNanos(3);
 
@@ -55,8 +55,8 @@ final class LiveBalancers {
      * Stores a heartbeat and discards senders that have been silent for a long time. Returns whether the sender is new.
      */
     boolean receive(Member from, DnsHeartbeat heartbeat, long now) {
-        // Discard old heartbeats. A heartbeat may say to leave a load balancer out of DNS for some time. Keep such a
-        // heartbeat until that time is up.
+        // Discard old heartbeats, except those that still have an effect. A heartbeat can exclude load balancers from
+        // DNS answers for a given period, and is needed until that period ends.
         latest.values()
                 .removeIf(each -> now - each.nanos() > REPLACEMENT_NANOS
                         && each.heartbeat().leftOut().keySet().stream().noneMatch(id -> each.leavesOut(id, now)));
@@ -88,8 +88,8 @@ final class LiveBalancers {
                         .noneMatch(sender -> sender.leavesOut(each.from().id(), now)))
                 .toList();
         anyLive = !live.isEmpty();
-        // If no load balancer is live, keep the old addresses. They may still work, whereas resolvers would cache an
-        // empty answer.
+        // Update the published addresses only if some load balancer is live. Otherwise the new answer would be empty,
+        // and DNS resolvers would cache it. The old addresses at least have a chance of working.
         if (anyLive) {
             Map<InetAddress, Integer> next = new HashMap<>();
             for (Received each : wanted.isEmpty() ? live : wanted) {
@@ -121,8 +121,8 @@ final class LiveBalancers {
     }
 
     /**
-     * Returns the ACME challenge records of all load balancers, as a map from TXT value to record name. The records are
-     * kept even if a load balancer misses a few heartbeats.
+     * Returns the ACME challenge records from each load balancer's latest heartbeat, as a map from TXT value to record
+     * name. A load balancer's records are included even if its next heartbeat is overdue.
      */
     Map<String, String> challenges() {
         Map<String, String> all = new HashMap<>();
@@ -134,7 +134,10 @@ final class LiveBalancers {
         return anyLive;
     }
 
-    /** Returns a warning for the operator if something is wrong with the answers. */
+    /**
+     * Returns a warning for the operator if no load balancer is ready, or if the DNS answers mix private and public
+     * addresses of the same IP version.
+     */
     Optional<Problem> fault() {
         if (!anyLive) {
             return Optional.of(FleetProblem.DNS_NO_READY_BALANCER.of());
@@ -160,8 +163,8 @@ final class LiveBalancers {
     }
 
     /**
-     * Returns whether the member with the given {@code id} publishes DNS records, and must therefore be sent
-     * heartbeats.
+     * Returns whether the member with the given {@code id} publishes DNS records. Such a member needs our heartbeats to
+     * decide whether to publish our address.
      */
     boolean watches(String id) {
         Received member = latest.get(id);
@@ -184,8 +187,8 @@ final class LiveBalancers {
     }
 
     /**
-     * Returns how long this load balancer should keep serving after its address is removed from DNS. The result is the
-     * longest cache lifetime that any name server has reported.
+     * Returns how long this load balancer should keep serving after its address is removed from DNS, since clients may
+     * still have the address cached. Each load balancer's heartbeat states such a time, and the longest is returned.
      */
     long stopWaitMillis() {
         return latest.values().stream()

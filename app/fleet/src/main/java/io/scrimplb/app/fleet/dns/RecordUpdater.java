@@ -45,7 +45,10 @@ public final class RecordUpdater {
     private Set<InetAddress> written = Set.of();
 
     private long triedNanos;
-    /** The number of write attempts, which determines the backoff delay. A successful write resets it to 1. */
+    /**
+     * The number of write attempts since the last successful one, counting that one too. Determines the minimum delay
+     * before the next write. Zero until the first attempt.
+     */
     private int attempts;
 
     private final Problems problems = new Problems();
@@ -101,7 +104,8 @@ public final class RecordUpdater {
         try {
             RecordSet ipv4 = records(addresses, true);
             RecordSet ipv6 = records(addresses, false);
-            // Write a non-empty record set first, so that the DNS name is never left without an address.
+            // The A and AAAA records are replaced in two steps. If one set is to become empty, write the other first,
+            // so that the name still has an address between the steps.
             for (RecordSet set : ipv4.addresses().isEmpty() ? List.of(ipv6, ipv4) : List.of(ipv4, ipv6)) {
                 store.replace(set);
             }

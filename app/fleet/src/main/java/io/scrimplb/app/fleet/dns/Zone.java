@@ -65,10 +65,11 @@ final class Zone {
     /** The wildcard names without their first label, such as {@code example.com} for {@code *.example.com}. */
     private final Set<Name> aboveWildcards = new HashSet<>();
     /**
-     * The configured records, by name.
+     * The configured records, by name. Parent names are included even if they have no records, so configuring {@code
+     * _acme-challenge.blog} also adds {@code blog}.
      *
-     * <p>Parent names are included even if they have no records. For example, configuring {@code _acme-challenge.blog}
-     * also adds {@code blog} to the map. Wildcards still apply to {@code blog}, although RFC 4592 says otherwise.
+     * <p>Under RFC 4592, a name that exists is no longer covered by a wildcard. This server does not apply that rule to
+     * such parent names, so {@code blog} still resolves through a wildcard.
      */
     private final Map<Name, List<Record>> fixed = new HashMap<>();
 
@@ -81,8 +82,8 @@ final class Zone {
     Zone(DnsConfig.Server config, Duration ttl, List<InetAddress> own, RandomGenerator random) {
         this.apex = name(config.zone());
         this.ttlSeconds = ttl.toSeconds();
-        // Use a short TTL if no name servers are configured. Our NS record then lists only this server, so resolvers
-        // will not try the other servers until the record expires.
+        // If the configuration lists no name servers, our NS record names only this server, even though the zone may be
+        // delegated to others too. Resolvers that cache the record will not try those others, so give it a short TTL.
         this.serverTtlSeconds = config.nameServers().isEmpty() ? ttlSeconds : SERVER_TTL_SECONDS;
         this.ipv4 = new AddressPool(config, random);
         this.ipv6 = new AddressPool(config, random);
@@ -206,8 +207,8 @@ final class Zone {
         } else if (type == Type.A || type == Type.AAAA) {
             if (wildcard || balanced.contains(name)) {
                 if (empty) {
-                    // No load balancer address is known. SERVFAIL makes resolvers try another name server. An empty
-                    // answer would be cached instead.
+                    // We have no load balancer address to return. Reply with SERVFAIL, so that the resolver tries
+                    // another name server. If we sent an empty answer, it would cache that the name has no address.
                     response.getHeader().setRcode(Rcode.SERVFAIL);
                     return;
                 }

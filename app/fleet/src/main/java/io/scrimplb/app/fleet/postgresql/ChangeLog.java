@@ -61,7 +61,7 @@ final class ChangeLog {
      * @return the same snapshot if nothing has changed
      */
     Mirror read(Connection connection, Mirror known) throws SQLException {
-        // Check for new changes before starting a transaction, because usually there are none.
+        // Usually nothing has changed, in which case this one query saves us the transaction below.
         if (position(connection, Long.MAX_VALUE).equals(known.position())) {
             return known;
         }
@@ -212,8 +212,8 @@ final class ChangeLog {
     static Optional<Change> save(
             Connection connection, Edit edit, Optional<String> content, long seen, Duration lockWait)
             throws SQLException {
-        // The transaction holds a global write lock, so send it in one round trip. Otherwise this process could hang
-        // between statements and block all other writers.
+        // Send the whole transaction in one round trip, because it takes a lock that all writers need. If the database
+        // had to wait for a further statement from us, a hang in this process would block them all.
         try (PreparedStatement call = prepare(
                 connection,
                 "SELECT set_config('lock_timeout', ?, true); SELECT * FROM scrimp.save(?, ?, nullif(?, ''), ?, ?, ?)",

@@ -150,8 +150,8 @@ final class ChangeLogFollower {
             }
             update(schedule::listening);
             while (!closed) {
-                // No timeout is needed. If the connection dies, the polling thread notices that its test notifications
-                // are lost, and aborts the connection.
+                // Wait without a timeout. The polling thread regularly sends test notifications. If they stop arriving,
+                // it aborts this connection, which ends the wait.
                 for (PGNotification notification :
                         opened.unwrap(PGConnection.class).getNotifications(0)) {
                     attempts = 0;
@@ -171,8 +171,8 @@ final class ChangeLogFollower {
         try {
             return database.open("listen");
         } catch (SQLException e) {
-            // Trigger an early read of the database, so that an outage is detected now rather than at the next
-            // scheduled poll.
+            // The database may be down. Read the change log now, so that a failed read reveals the outage without
+            // waiting for the next scheduled poll.
             readSoon();
             throw e;
         }

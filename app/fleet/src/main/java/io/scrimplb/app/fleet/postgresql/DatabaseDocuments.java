@@ -50,8 +50,8 @@ final class DatabaseDocuments implements PeerExchange.Store {
     private volatile long lastRead = Long.MIN_VALUE;
 
     /**
-     * Remembers that the documents did not fit in memory, so that the slow read is not repeated until the database
-     * changes. The only entry, if any, maps the change log position to the error message.
+     * Normally empty. If the documents did not fit in memory, holds the error message, keyed by the position of the
+     * database's change log at that time. This avoids repeating the slow, failing read until the database has changed.
      */
     private volatile Map<Mirror.Position, String> unfit = Map.of();
 
@@ -158,8 +158,8 @@ final class DatabaseDocuments implements PeerExchange.Store {
         if (stillUnfit != null) {
             throw new SQLException(stillUnfit);
         }
-        // If any documents were rejected before a restart, validate all documents again on the first read. The restart
-        // may have been an upgrade to a version that accepts them.
+        // Normally only changed documents are read and validated. If the previous run rejected any documents, however,
+        // start from scratch on the first read. Scrimp may since have been upgraded to a version that accepts them.
         boolean judgeAgain = lastRead == Long.MIN_VALUE && !known.refusals().isEmpty();
         Mirror base = judgeAgain ? Mirror.EMPTY : known;
         Mirror read = failure.isPresent() ? log.readFirst(open, base) : log.read(open, base);

@@ -29,8 +29,8 @@ final class LastGoodCopy {
     private static final String CHANGES = "changes.jsonl";
 
     /**
-     * The limit on incremental changes in {@code changes.jsonl}. At the limit, all documents are saved afresh. A full
-     * save also happens once a tenth of the documents have changed.
+     * Changed documents are saved in {@code changes.jsonl} until their number reaches this limit or a tenth of all
+     * documents, whichever is smaller. At that point the main file is rewritten instead.
      */
     private static final int MAX_CHANGES = 100;
 
@@ -88,8 +88,9 @@ final class LastGoodCopy {
     }
 
     /**
-     * Applies the documents in {@code file} to the given snapshot and returns the result. After a crash, the file may
-     * hold changes that were meant for a different snapshot. Such a file is ignored.
+     * Applies the documents in {@code file} to the snapshot {@code onto} and returns the result. A file of incremental
+     * changes names the snapshot that it is based on. If that is not {@code onto}, as can happen after a crash, {@code
+     * onto} is returned unchanged.
      */
     private static Mirror read(Path file, Mirror onto) throws IOException {
         try (BufferedReader lines = Files.newBufferedReader(file)) {

@@ -21,8 +21,8 @@ final class Mirror {
     static final int MAX_DELETED = 1_000;
 
     /**
-     * Maximum number of documents in memory. The database normally holds at most half as many. Only a faulty peer or a
-     * manual edit of the database can exceed this limit.
+     * Maximum number of documents in a snapshot. This is a safeguard against running out of memory because of a faulty
+     * peer or a manual edit of the database. In normal operation, the database holds at most half as many.
      */
     static final int MAX_ENTRIES = 40_000;
 
@@ -45,11 +45,12 @@ final class Mirror {
     }
 
     /**
-     * The state of one document.
+     * The state of one document. If its latest change in the database is invalid, the previous valid revision stays in
+     * effect.
      *
-     * @param serial the serial number of the latest change
+     * @param serial the serial number of the latest change, valid or not
      * @param inForce the latest valid revision, if any
-     * @param refusal the error message, if the latest change was rejected
+     * @param refusal why the latest change is invalid, or empty if it is valid
      */
     record Entry(DocumentKey key, long serial, Optional<Revision> inForce, Optional<String> refusal) {
         boolean deleted() {

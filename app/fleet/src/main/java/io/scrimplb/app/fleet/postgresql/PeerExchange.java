@@ -44,8 +44,8 @@ final class PeerExchange {
     static final long PAGE_MILLIS = 2_000;
 
     /**
-     * Documents are sent to peers in pages. This is the maximum page size, in characters. Any document fits in a page,
-     * and a page fits in a cluster message (65,536 characters).
+     * Maximum size, in characters, of one page of documents sent to a peer. It is large enough for the biggest allowed
+     * document, and small enough for one cluster message (65,536 characters).
      */
     static final int PAGE_CHARS = 60_000;
 
@@ -76,8 +76,8 @@ final class PeerExchange {
         Mirror mirror();
 
         /**
-         * Replaces the local documents with a peer's snapshot if the snapshot is newer. An older snapshot is accepted
-         * only if the database has lost the latest local change.
+         * Replaces the local documents with a peer's snapshot in either of two cases: the snapshot is newer, or our
+         * latest change is {@code lost} and must be undone.
          *
          * @param other the peer's snapshot
          * @param lost the change that the database lost in a failover
@@ -110,8 +110,8 @@ final class PeerExchange {
         private final boolean whole;
         private final Mirror.Builder entries;
         /**
-         * A change that the database has lost, for example in a failover. This transfer will undo the change locally.
-         * The value is {@code START} if nothing was lost.
+         * The change that this transfer is meant to undo, or {@code START} for an ordinary transfer. A change must be
+         * undone if we have applied it but the database has since lost it, for example in a failover.
          */
         private final Mirror.Position lost;
 
@@ -137,8 +137,8 @@ final class PeerExchange {
 
     private final Map<String, Peer> peers = new HashMap<>();
     /**
-     * The IDs of peers whose latest change may have been lost in a database failover. These peers cannot reach the
-     * database, so we check on their behalf at our next read.
+     * The IDs of the peers for which we must check that the database still contains the last change they know of. A
+     * database failover can lose recent changes, and these peers have no database connection to check for themselves.
      */
     private final Set<String> unverified = new HashSet<>();
 
@@ -195,12 +195,13 @@ final class PeerExchange {
     }
 
     /**
-     * Notifies a peer if the database has lost the peer's latest change, as can happen in a failover.
+     * Checks that the database still contains the last change that a peer knows of, and notifies the peer if it does
+     * not.
      *
-     * <p>A peer without database access cannot notice the loss itself. The database reuses the lost serial numbers, so
-     * the peer would mistake new changes for old ones.
+     * <p>A failover can lose recent changes, after which the database assigns their serial numbers to new changes.
+     * Unless notified, a peer without database access would assume that it already has those new changes.
      *
-     * @return false if the check must be repeated after the next database read
+     * @return false if the check must wait for our next database read
      */
     private boolean settle(String id) {
         Peer peer = peers.get(id);
@@ -222,10 +223,10 @@ final class PeerExchange {
     }
 
     /**
-     * Selects a peer from which to fetch missing configuration changes.
+     * Selects a peer that has reported configuration changes that we lack, so that we can fetch them.
      *
-     * <p>Only peers that have reported since our last database read are considered. Changes reported earlier should
-     * have appeared in that read. If they did not, the database has lost them, and they must not be copied.
+     * <p>A peer is skipped if we have read the database since its report. That read should have returned the changes,
+     * so the database must have lost them, and copying them would bring them back.
      */
     private Optional<String> source(long now) {
         return peers.entrySet().stream()
@@ -267,8 +268,9 @@ final class PeerExchange {
                 && !sentConnected
                 && position.serial() <= own
                 && !position.equals(store.mirror().position())) {
-            // This peer can read the database but lacks our latest change, so the database may have lost the change. We
-            // cannot reach the database ourselves. Report the change again, which prompts the peer to check.
+            // We cannot reach the database. This peer can, yet it lacks the last change that we know of, so the
+            // database may have lost that change. Withdraw our position report so that the next tick sends it afresh,
+            // which makes the peer check.
             positions.withdraw();
         }
         if (lacks(position)) {

@@ -29,10 +29,7 @@ final class PollSchedule {
     private final long timeoutMillis;
 
     private boolean pushes;
-    /**
-     * Whether the last attempt to listen for database notifications failed. False at startup, when it is not yet known
-     * whether notifications work.
-     */
+    /** True from a failure of database notifications until they work again. */
     private boolean broken;
 
     private long readAt;
@@ -57,8 +54,8 @@ final class PollSchedule {
             pushFailed(now);
             return Step.LISTEN_AGAIN;
         }
-        // Test notifications take priority over reads. Otherwise, a steady stream of changes could postpone the test
-        // forever.
+        // A probe tests whether database notifications still arrive. If a probe and a read are both due, probe first.
+        // Every change makes a read due, so a steady stream of changes could otherwise postpone the probe forever.
         if (now >= probeAt) {
             probeAt = NEVER;
             probing = true;

@@ -171,8 +171,8 @@ public final class PostgresStore implements ConfigStore {
     @Override
     public void start() {
         startedAt = ChangeLogFollower.millis();
-        // Startup may have waited a long time for the database. Reset the pause detector, or it would conclude that the
-        // process had been suspended.
+        // The pause detector takes a long gap in activity to mean that the process was suspended. Waiting for the
+        // database during startup can cause such a gap, so reset the detector.
         pauses.caughtUpTo(Long.MAX_VALUE);
         started = true;
         worker.every(Duration.ZERO, TICK, this::update);
@@ -224,9 +224,9 @@ public final class PostgresStore implements ConfigStore {
     }
 
     /**
-     * Returns whether the local configuration is up to date. It is up to date if the last database read succeeded.
-     * During a database outage, it counts as up to date unless a peer reports a newer configuration. Peers get a short
-     * time to report.
+     * Returns whether the local configuration can be considered up to date. This is always so if the last database read
+     * succeeded. If the read failed, the result is false until the other load balancers have reported their versions or
+     * a short timeout has passed. It stays false if any of them has a newer version.
      */
     private boolean hasLatest() {
         if (documents.failure().isEmpty()) {
@@ -319,8 +319,8 @@ public final class PostgresStore implements ConfigStore {
         boolean done = late.isEmpty() || closed || ChangeLogFollower.millis() >= waiting.deadline();
         if (done) {
             Replication all = roster.replication(serials.keySet(), late);
-            // The result is always final, even if some load balancers are unreachable. The database serializes all
-            // changes, so no conflict can surface later.
+            // Never mark the result as provisional, even if some load balancers are unreachable. The database
+            // serializes all changes, so those load balancers cannot have made a conflicting one.
             waiting.result()
                     .complete(new SaveResult(
                             waiting.change().revision(), new Replication(all.on(), all.missing(), false)));

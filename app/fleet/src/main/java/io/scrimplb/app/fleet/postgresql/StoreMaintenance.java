@@ -42,8 +42,8 @@ public final class StoreMaintenance {
      */
     public static Moved toDatabase(EmbeddedFiles files, Connection owner, ConfigurationRules rules)
             throws SQLException, StoreException {
-        // Refuse to move invalid documents, because the move would change their effect. The embedded store applies the
-        // valid parts of an invalid document, but the database store ignores it entirely.
+        // The embedded store applies the valid parts of an invalid document, whereas the database store ignores the
+        // whole document. Refuse to move such a document, because its valid settings would stop applying.
         List<String> problems = rules.problems(files.current());
         if (!problems.isEmpty()) {
             throw new StoreException(StoreException.Kind.INVALID, problems.get(0));
@@ -153,8 +153,8 @@ public final class StoreMaintenance {
                     "the database has " + count + " documents, but the embedded store can hold only "
                             + EmbeddedFiles.MAX_DOCUMENTS + "; delete some first");
         }
-        // Also visit the documents that exist only in the embedded store. The database may have an old deletion record
-        // for them. Without that record, they would come back to life.
+        // Also look up every document that the embedded store already has. It may have been deleted from the database
+        // long ago. That deletion must be copied too, or the document would reappear after the switch.
         Set<DocumentKey> keys = new TreeSet<>(files.current().documents().keySet());
         all.entries().forEach(entry -> keys.add(entry.key()));
         int documents = 0;
@@ -173,8 +173,9 @@ public final class StoreMaintenance {
     /**
      * Merges a document's history from the database into the embedded store.
      *
-     * <p>The embedded store uses a revision's hash as its ID, so the IDs are recomputed. They usually stay the same.
-     * However, if the database has reformatted a revision's JSON, that revision and all later revisions get new IDs.
+     * <p>In the embedded store, a revision's ID is a hash that covers its content and the IDs of its parents, so the
+     * IDs are recomputed. If the database has reformatted a revision's JSON, that revision and all later ones therefore
+     * get new IDs.
      */
     private static void merge(EmbeddedFiles files, DocumentKey key, List<Revision> newestFirst) throws IOException {
         List<Revision> history = new ArrayList<>(newestFirst);
@@ -182,8 +183,8 @@ public final class StoreMaintenance {
         Map<String, String> newIds = new HashMap<>();
         List<Revision> revisions = new ArrayList<>();
         List<String> replaced = new ArrayList<>();
-        // The database may have pruned the revisions that link its history to the embedded store's history. Explicitly
-        // mark the older revisions as replaced, or they would look like conflicting edits.
+        // The database may have pruned the revisions that link its history to the embedded store's history. The
+        // embedded store's older revisions would then look like conflicting edits, so explicitly mark them as replaced.
         Revision oldest = history.get(0);
         for (Revision before : files.revisions(key)) {
             if (before.number() < oldest.number() && !before.time().isAfter(oldest.time())) {
@@ -195,8 +196,7 @@ public final class StoreMaintenance {
                     .map(id -> newIds.getOrDefault(id, id))
                     .toList();
             replaced.addAll(parents);
-            // Skip revisions that the embedded store already has, because its copy of a revision carries more
-            // information than the database's copy.
+            // Copy from the database only the revisions that the embedded store does not have yet.
             ChangeLog.compact(written)
                     .filter(old -> !files.knows(key, old.id()))
                     .ifPresent(old -> {
@@ -220,8 +220,8 @@ public final class StoreMaintenance {
     /**
      * Deletes old revisions. Safe to run during other reads and writes.
      *
-     * <p>A document is skipped if its latest revision is invalid, because an older revision is then still in use.
-     * Validating revisions is not possible in plain SQL.
+     * <p>A document is skipped if its latest revision is invalid, because load balancers then still use an older
+     * revision.
      *
      * @param owner a connection logged in as the tables' owner. Close it after an exception
      * @param keepDays how long to keep a revision after it was replaced; at least 0
@@ -233,8 +233,8 @@ public final class StoreMaintenance {
                 .filter(entry -> entry.refusal().isPresent())
                 .map(entry -> entry.key().toString())
                 .toArray();
-        // Ignore revisions written since the validation above. If such a revision is invalid, its predecessor is still
-        // needed.
+        // A document's older revisions may be deleted only if a valid revision supersedes them. Revisions written since
+        // the validation above might be invalid, so "serial <= ?" leaves them out.
         try (PreparedStatement delete = ChangeLog.prepare(
                 owner,
                 "DELETE FROM scrimp.changes c USING (SELECT kind, name, max(number) AS number FROM scrimp.changes"

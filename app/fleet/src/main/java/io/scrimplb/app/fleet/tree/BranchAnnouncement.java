@@ -47,8 +47,8 @@ import org.jspecify.annotations.Nullable;
 public record BranchAnnouncement(List<Application> applications, List<Problem> problems) {
 
     /**
-     * The cap on the announced {@link Application#weight}. The cap does not affect balancing, because parents use the
-     * uncapped {@code Branch.weight} instead.
+     * Maximum value of {@link Application#weight} in an announcement. The full weight is announced separately as {@code
+     * Branch.weight}, which is the value that parent load balancers use for balancing.
      */
     private static final int MAX_PLAIN_WEIGHT = 1_000;
 
@@ -75,8 +75,9 @@ public record BranchAnnouncement(List<Application> applications, List<Problem> p
         /**
          * Returns the endpoint state to report to the parent load balancers.
          *
-         * <p>A sleeping endpoint counts as {@code FIT}, as does an endpoint that is paused for a deployment. Standby
-         * versions are {@code FIT} too, because each parent decides for itself which version to use.
+         * <p>An endpoint is not considered unhealthy merely because it is asleep or paused for a deployment, since
+         * requests can wait for it. Nor does it matter that its version is on standby here, because each parent chooses
+         * the version for itself.
          */
         static Fitness of(UpstreamCondition.OfEndpoint endpoint) {
             Set<EndpointFact> facts = endpoint.facts().keySet();
@@ -159,9 +160,9 @@ public record BranchAnnouncement(List<Application> applications, List<Problem> p
     /**
      * Returns placeholder applications that tell the parent load balancers which routes to block.
      *
-     * <p>For example, when a password-protected application disappears, its requests must not fall through to another
-     * application. The parents cannot work this out themselves, because they do not know which applications are
-     * protected.
+     * <p>When a protected application, such as one that requires a password, disappears, its routes are blocked so that
+     * requests cannot fall through to another application. The parents have to be told which routes these are, because
+     * they do not know which applications were protected.
      */
     static List<Application> closed(Member self, List<ClosedPath> entries) {
         List<Application> closed = new ArrayList<>();
@@ -186,7 +187,8 @@ public record BranchAnnouncement(List<Application> applications, List<Problem> p
 
     /**
      * Groups applications that share a backend address or directory, and returns each application's group name. Parent
-     * load balancers need to be told about these groups, because they cannot see our backends.
+     * load balancers need the groups to enforce access rules, and cannot compute them because they do not see our
+     * backends.
      */
     private static Map<String, String> sharedPrograms(List<ExportedUpstream> served) {
         Map<String, String> firstUsers = new HashMap<>();
@@ -213,10 +215,11 @@ public record BranchAnnouncement(List<Application> applications, List<Problem> p
     }
 
     /**
-     * Tells parent load balancers how an application rewrites paths, and whether it shares a backend with other
-     * applications. Parents need these facts to enforce access rules. Returns null if there is nothing to tell.
+     * Describes how an application rewrites paths, and whether it shares a server with other applications. In either
+     * case, a request could reach a protected path indirectly, so parent load balancers need to know in order to
+     * enforce access rules. Returns null if neither applies.
      *
-     * @param group the application's group from {@link #sharedPrograms}, or null if its backend is not shared
+     * @param group the application's group from {@link #sharedPrograms}, or null if its server is not shared
      */
     private static ApplicationOptions.@Nullable Content content(ExportedUpstream application, @Nullable String group) {
         ApplicationOptions.Rewrites rewrites = ChildRewrites.describe(application.upstream(), WireLimits.PATH_CHARS)
@@ -246,8 +249,9 @@ public record BranchAnnouncement(List<Application> applications, List<Problem> p
     }
 
     /**
-     * Computes the application's {@link Branch#path}: the longest chain of load balancers that its requests pass
-     * through. The list runs from the bottom of the tree up to this load balancer. Ties are broken deterministically.
+     * Computes the application's {@link Branch#path}. Requests may pass through several levels of child load balancers
+     * on their way to an endpoint. The result names the load balancers in the longest such chain, starting nearest the
+     * endpoint and ending with this one. Ties are broken deterministically.
      */
     private static List<String> path(ExportedUpstream application, Member self) {
         List<String> path = new ArrayList<>(application.versions().stream()
@@ -303,8 +307,8 @@ public record BranchAnnouncement(List<Application> applications, List<Problem> p
      * Returns an application's routes to announce to the parent load balancers.
      *
      * <p>An announcement has one list of paths for all its domains. It cannot express {@code a.com/x} and {@code
-     * b.com/y} without also claiming {@code a.com/y}. This method therefore groups the domains that have identical
-     * paths, and returns only the group with the most routes.
+     * b.com/y} without also claiming {@code a.com/y}. If the domains differ in their paths, some routes must therefore
+     * go unannounced. This method groups the domains by their paths, and keeps the group with the most routes.
      */
     private static Optional<Routes> routes(ExportedUpstream application, List<Problem> problems) {
         if (application.onOtherPorts()) {
@@ -361,8 +365,8 @@ public record BranchAnnouncement(List<Application> applications, List<Problem> p
             ApplicationOptions.@Nullable Content content) {
         UpstreamSpec upstream = application.upstream();
         return new ApplicationOptions(
-                // Tell the parent to skip certificate verification, because it will see our certificate rather than the
-                // application's. We verify the application's certificate ourselves.
+                // The parent connects to this load balancer and never sees the application's certificate, so tell it to
+                // skip verification. This load balancer verifies that certificate when it connects to the application.
                 application.protocol() == ApplicationProtocol.HTTPS
                         ? new ApplicationOptions.BackendTls(null, null, true)
                         : null,

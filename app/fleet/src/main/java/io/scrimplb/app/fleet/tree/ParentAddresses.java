@@ -24,8 +24,8 @@ import java.util.stream.Stream;
 /**
  * Tracks the addresses from which parent load balancers may connect. Not thread-safe.
  *
- * <p>A departed parent may still be finishing requests, so its address stays allowed for a while. If all parents
- * vanish, we may merely be disconnected, so all addresses are kept.
+ * <p>A parent that has left the cluster may still be finishing requests, so its address expires only after a delay.
+ * While no parent is visible at all, nothing expires, because the cause may be our own lost connection to the cluster.
  */
 public final class ParentAddresses {
 
@@ -39,7 +39,7 @@ public final class ParentAddresses {
 
     private Set<InetAddress> present;
 
-    /** The addresses of departed parents with their departure times, oldest first. */
+    /** The addresses of parent load balancers that have left the cluster, with their departure times, oldest first. */
     private final Map<InetAddress, Instant> gone = new LinkedHashMap<>();
 
     /** @param before the addresses saved by an earlier run of this process */
@@ -48,10 +48,11 @@ public final class ParentAddresses {
     }
 
     /**
-     * Updates the addresses from the current view of the parents' cluster. Call this regularly.
+     * Updates the addresses from which the parent load balancers may connect. Call this regularly.
      *
-     * @param seedAddress returns a parent's most likely source address; see {@link
-     *     io.scrimplb.membership.Membership#seedAddress}
+     * @param view the current members of the parents' cluster
+     * @param seedAddress returns the address that a parent most likely connects from, which is recorded in addition to
+     *     the address that the parent advertises; see {@link io.scrimplb.membership.Membership#seedAddress}
      */
     public void see(ClusterView view, Function<Member, Optional<InetAddress>> seedAddress, Instant now) {
         Set<InetAddress> next = view.members().stream()
@@ -73,13 +74,13 @@ public final class ParentAddresses {
     }
 
     /**
-     * Returns the networks from which parent load balancers may connect directly. Client addresses reported from these
-     * networks are trusted.
+     * Returns the networks from which parent load balancers may connect without a tunnel. Connections from these
+     * networks are trusted to report the real client's address.
      *
-     * <p>In "auto" tunnel mode, a parent is included only if it is on another machine and has a private address. Other
-     * parents must use the tunnel.
+     * <p>The result is empty if the tunnel mode is "on", and includes all parents if it is "off". In "auto" mode, a
+     * parent is included only if it is on another machine and has a private address.
      *
-     * @param named the value of {@code parents.source-addresses}
+     * @param named additional networks to admit, from {@code parents.source-addresses}
      */
     static TrustedNetworks admitted(Set<InetAddress> parents, List<AddressRange> named, TunnelMode tunnel) {
         if (tunnel == TunnelMode.ON) {

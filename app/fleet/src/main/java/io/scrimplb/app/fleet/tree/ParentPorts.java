@@ -40,8 +40,8 @@ import org.jspecify.annotations.Nullable;
 public final class ParentPorts {
 
     /**
-     * Maximum number of ports in use. Each port is announced as one application, so the limit on applications per
-     * announcement applies.
+     * Maximum number of ports open to parent load balancers. Each port takes up one application entry in our
+     * announcement to the parents, and an announcement holds at most this many entries.
      */
     static final int MAX_PORTS = WireLimits.APPLICATIONS;
 
@@ -143,7 +143,8 @@ public final class ParentPorts {
                 listen(application, key.version(), slot.port, listeners, routes);
             }
         });
-        // Put the parent listeners first, because the first listener wins if two have the same address.
+        // Add the regular listeners after the ones for parent load balancers. If two listeners have the same address,
+        // the earlier one gets it.
         listeners.addAll(spec.listeners());
         TlsSpec tls = spec.tls();
         if (tls.certificates().isEmpty()
@@ -180,8 +181,9 @@ public final class ParentPorts {
         }
         listeners.add(new HttpListenerSpec(
                 name, at, protocol == ApplicationProtocol.HTTPS, OptionalInt.empty(), Optional.of(version)));
-        // Parent load balancers merge applications by name, so a tenant could steal requests by copying another
-        // application's name. To prevent that, route only the tenant's own hosts.
+        // Parent load balancers treat applications with the same name as one. By copying another application's name, a
+        // tenant could have that application's requests sent to this port. So a tenant's port accepts requests only for
+        // the tenant's own hosts.
         Set<String> hosts = application.tenant() == null
                 ? Set.of(Claims.ANY_DOMAIN)
                 : application.routes().keySet();
@@ -193,8 +195,9 @@ public final class ParentPorts {
         served.forEach(application -> application.versions().stream()
                 .limit(Branch.MAX_VERSIONS)
                 .forEach(version -> wanted.put(new Key(application.name(), version.text()), application)));
-        // A client listener may take over a reserved port, but not while the port is open to parent load balancers.
-        // Otherwise a backend could steal the parents' requests by setting listen-port.
+        // If a port reserved for parent load balancers is now wanted for client traffic, give it up, but only if it is
+        // not currently open to the parents. Otherwise a backend could intercept their requests by choosing that port
+        // as its listen-port.
         slots.values().removeIf(slot -> !slot.isOpen(now) && ofClients.contains(slot.port));
         retire(wanted.keySet(), now);
         Set<Integer> taken = new HashSet<>(ofClients);

@@ -56,10 +56,11 @@ import org.jspecify.annotations.Nullable;
 public final class Parents implements Feature {
 
     /**
-     * Interval between checks of whether the announcement needs updating. Random jitter can double the interval.
+     * Minimum interval between checks of whether the announcement needs updating. The actual interval is random, up to
+     * twice this value.
      *
-     * <p>The jitter breaks the tie when two load balancers are each other's parents. Without it, they could accept and
-     * reject each other's applications in lockstep forever.
+     * <p>The randomness matters if two load balancers are configured as each other's parents. With equal intervals,
+     * they could react to each other's announcements in lockstep and never settle.
      */
     private static final int POLL_MILLIS = 100;
 
@@ -85,8 +86,8 @@ public final class Parents implements Feature {
     private final Worker worker = Worker.named("parents");
 
     /**
-     * The ports at which parent load balancers reach the applications. Used only on the control thread. Null before
-     * {@link #start}.
+     * The local ports on which this load balancer accepts traffic from its parent load balancers. Used only on the
+     * control thread. Null before {@link #start}.
      */
     private volatile @Nullable ParentPorts ports;
 
@@ -105,8 +106,8 @@ public final class Parents implements Feature {
     private volatile Optional<OutboundTunnels> tunnels = Optional.empty();
 
     /**
-     * Guards the parent addresses. This is a separate lock, because membership threads must not block while an
-     * announcement is being built.
+     * Guards the addresses of the parent load balancers. The lock on {@code this} is unsuitable: it is held while an
+     * announcement is built, and the cluster threads that update the addresses must not wait that long.
      */
     private final Object admission = new Object();
 
@@ -247,7 +248,8 @@ public final class Parents implements Feature {
      * Updates the announcement to the parent load balancers. Must be called on the control thread when the backends
      * change.
      *
-     * <p>This covers changes that do not trigger {@code apply}, such as a new load balancer further down the tree.
+     * <p>Normally {@code apply} updates the announcement along with the proxy's configuration. Some changes, such as a
+     * new load balancer further down the tree, affect only the announcement and would otherwise be missed.
      */
     public void follow() {
         Served before = served;
@@ -282,8 +284,8 @@ public final class Parents implements Feature {
         List<Application> all = new ArrayList<>(next.applications());
         all.addAll(BranchAnnouncement.closed(self, now.closed()));
         if (announced == null || !all.equals(current.applications())) {
-            // Flag the announcement as incomplete if it omits any registered application, such as one that is down or
-            // drained.
+            // Applications that are down or drained are not announced. The 'complete' flag tells the parents whether
+            // the list covers every application registered here.
             boolean complete = next.applications().stream()
                             .map(Application::name)
                             .distinct()
@@ -313,7 +315,10 @@ public final class Parents implements Feature {
         proxy.admitParents(ParentAddresses.admitted(parents, config.sourceAddresses(), config.tunnel()));
     }
 
-    /** Returns a string that identifies the parents' cluster without revealing any secret. */
+    /**
+     * Returns an identifier for the cluster of the parent load balancers. It is written to the state file, so that
+     * state saved for another cluster can be recognized. It reveals no secret.
+     */
     private String mark() {
         return ClusterSetup.mark(config.cluster()).text() + " "
                 + config.seedSource().provider() + " "
@@ -365,7 +370,10 @@ public final class Parents implements Feature {
         release();
     }
 
-    /** Leaves the parents' cluster. The parent ports and tunnels stay open for the remaining requests. Idempotent. */
+    /**
+     * Leaves the cluster of the parent load balancers. The ports and tunnels through which they send requests stay
+     * open, so that requests in flight can finish. Idempotent.
+     */
     @Override
     public void release() {
         synchronized (this) {

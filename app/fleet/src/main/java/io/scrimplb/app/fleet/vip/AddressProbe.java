@@ -73,7 +73,10 @@ final class AddressProbe {
         }
     }
 
-    /** Returns whether another host has been answering probes for several seconds, preventing a takeover. */
+    /**
+     * Returns whether another host has been answering our probes for the virtual IP for several seconds. While it does,
+     * this host cannot take over the address.
+     */
     boolean keepsBeingAnswered() {
         return answers > LASTING_ANSWERS;
     }
@@ -93,8 +96,8 @@ final class AddressProbe {
     }
 
     /**
-     * Sends an ARP probe (RFC 5227, 2.1.1) and returns whether it was answered. The probe has no sender address, so
-     * routes and IP filters do not affect it.
+     * Sends an ARP probe (RFC 5227, 2.1.1) and returns whether another host answered. The probe's sender IP address is
+     * 0.0.0.0, and the answer comes back by MAC address, so routes and IP filters do not affect it.
      */
     private boolean arp() throws IOException {
         List<String> command = List.of("arping", "-q", "-D", "-c", "1", "-I", device, address.getHostAddress());

@@ -25,13 +25,14 @@ import org.jspecify.annotations.Nullable;
  * <p>Each address has a short lifetime and is renewed continually, so the kernel removes it if this process is killed
  * or hangs.
  *
- * <p>An IPv6 address is also assigned to the loopback interface, so that the host keeps it during {@link #advertise}.
+ * <p>{@link #advertise} has to remove IPv6 addresses from the interface for a moment. They are also assigned to the
+ * loopback interface, so that traffic is not interrupted.
  */
 final class KernelAddresses {
     private static final long LIFETIME_SECONDS = 2;
     /**
-     * Scrimp's virtual IP addresses never have a longer lifetime than this. Any longer-lived address was configured by
-     * someone else.
+     * The longest lifetime that Scrimp ever gives an address when adding it to an interface. An address found with a
+     * longer lifetime must have been configured by someone else.
      */
     private static final long MAX_OWN_SECONDS = 30;
 
@@ -106,7 +107,7 @@ final class KernelAddresses {
 
     private static void set(String scope, String key, String value) throws IOException {
         Path setting = Path.of("/proc/sys/net/ipv6/conf", scope, key);
-        // These /proc files must be read with a single system call, so use a buffered reader.
+        // These /proc files cannot be read piece by piece. A buffered reader gets the whole value in its first read.
         try (BufferedReader present = Files.newBufferedReader(setting)) {
             if (!value.equals(present.readLine())) {
                 Files.writeString(setting, value);
@@ -151,8 +152,9 @@ final class KernelAddresses {
     }
 
     /**
-     * Finds the virtual IPv6 addresses that already have a route, because a regular address is in the same network. The
-     * {@code -deprecated} option hides our own virtual addresses, which always have the kernel's "deprecated" flag.
+     * Finds the virtual IPv6 addresses whose network already has a route. This is the case if the interface has a
+     * regular, non-virtual address in that network. We add virtual addresses as "deprecated", so the {@code
+     * -deprecated} option of {@code ip} excludes them from the search.
      */
     private void findRoutes() throws IOException {
         routed.clear();
@@ -247,7 +249,8 @@ final class KernelAddresses {
                 ip.finish(LONGEST);
             }
         } catch (IOException e) {
-            // Ignore the failure. If the problem persists, the next "ip" command will fail too.
+            // Ignore the failure, since we are done with this process. A lasting problem will be reported by the next
+            // "ip" command.
         }
     }
 
@@ -257,7 +260,8 @@ final class KernelAddresses {
 
     private String replace(Address address, long seconds, boolean advertised) {
         // For IPv6, "nodad" makes the address usable immediately, and "preferred_lft 0" prevents its use as a source
-        // address. Without "noprefixroute", the network's existing route would expire when the address does.
+        // address. Adding an address normally also sets the route to its network, with the same short lifetime. If that
+        // route already exists, "noprefixroute" leaves it alone.
         return "address replace " + address + " dev " + device + " valid_lft " + seconds
                 + (isIpv6(address) ? " preferred_lft 0" + (advertised ? "" : " nodad") : " preferred_lft " + seconds)
                 + (routed.contains(address) ? " noprefixroute" : "");
@@ -268,7 +272,8 @@ final class KernelAddresses {
     }
 
     private boolean hasLoopbackCopy(Address address) {
-        // An interface cannot have the same IPv6 address twice, even with different prefix lengths.
+        // A virtual IPv6 address is normally added to "lo" as well as to the configured interface. Skip that copy if
+        // the configured interface is "lo" itself, because it cannot have the same address twice.
         return isIpv6(address) && loopbackHasIpv6 && !device.equals("lo");
     }
 

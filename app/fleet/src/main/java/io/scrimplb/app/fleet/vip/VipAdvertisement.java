@@ -28,11 +28,11 @@ record VipAdvertisement(
     static final Codec<VipAdvertisement> CODEC = Codec.of(VipAdvertisement.class);
 
     /**
-     * How much clients have used the virtual IP on one load balancer. In a conflict, the busier load balancer keeps the
-     * address, so that fewer connections break.
+     * How much clients have used the virtual IP on one load balancer. After a network split, two load balancers may
+     * both hold the address. The busier one then keeps it, so that fewer connections break.
      *
      * @param bytes the bytes received from clients. Reset whenever a peer becomes unreachable, so that only traffic
-     *     after a network split counts
+     *     since the split counts
      * @param millis how long the load balancer has held the address
      */
     record Use(long bytes, long millis) implements Comparable<Use> {

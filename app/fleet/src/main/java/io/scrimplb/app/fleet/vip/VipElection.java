@@ -41,7 +41,10 @@ final class VipElection {
      */
     static final long SILENCE_NANOS = 6 * TICK_NANOS;
 
-    /** How long peers refrain from taking the virtual IP while its holder is being replaced by a new process. */
+    /**
+     * When the load balancer that holds the virtual IP hands over to a new process on the same machine, its peers wait
+     * this long before they may take the address.
+     */
     static final long REPLACEMENT_NANOS = TimeUnit.SECONDS.toNanos(20);
 
     /** Time limit for the operator's hook program, which moves a floating IP at the hosting provider. */
@@ -54,14 +57,15 @@ final class VipElection {
     private static final long OFFER_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(20);
 
     /**
-     * Number of consecutive probes that must go unanswered before the virtual IP counts as free. Several are needed
-     * because packets can be lost. For fast failover, one probe is enough just after the address's holder goes silent.
+     * Number of consecutive probes that must go unanswered before we conclude that no host uses the virtual IP. This
+     * allows for lost packets. As an exception, one probe suffices if the holder has only just stopped sending status
+     * messages, since that already indicates a failure.
      */
     private static final int SILENT_PROBES = 3;
 
     /**
-     * Number of unanswered probes that an unhealthy load balancer waits for before taking the virtual IP. The long wait
-     * gives healthy load balancers priority.
+     * If nobody answers this many probes of the virtual IP, even an unhealthy load balancer takes the address as a last
+     * resort. Healthy load balancers need far fewer probes, so they get it first.
      */
     private static final int LAST_RESORT_PROBES = 12;
 
@@ -83,10 +87,10 @@ final class VipElection {
         NONE,
         TAKE,
         /**
-         * Resume using the virtual IP, without announcing it.
+         * Take the virtual IP back, without announcing it on the network.
          *
-         * <p>An unhealthy load balancer takes this step if it released the address and saw nobody take over. It stays
-         * silent in case a peer did take over unnoticed.
+         * <p>An unhealthy load balancer does this after it has released the address for a healthy peer, and none
+         * appears to have taken it. If one has done so unnoticed, an announcement would draw the traffic away from it.
          */
         RESUME,
         /**
@@ -138,8 +142,9 @@ final class VipElection {
     private long holderHeard;
     private boolean contested;
     /**
-     * The time at which an unreachable peer's hook program must have ended, or empty if there is no such peer. The hook
-     * may move the virtual IP away, so we announce the address again at that time.
+     * Set if we lose contact with a peer while it is running the hook program that moves the virtual IP to it. The
+     * value is the time by which the hook must have ended. We announce the address again then, in case the hook took it
+     * from us.
      */
     private OptionalLong strayHookEnds = OptionalLong.empty();
 
@@ -205,11 +210,12 @@ final class VipElection {
         // traffic to that peer. So announce the address again whenever a peer reappears.
         contested |= before == null
                 || (before.advertisement().holds() && before.advertisement().fit() && !advertisement.holds());
-        // A changed count means that the sender has recently claimed the virtual IP. The network may still be directing
-        // traffic to the sender, so announce the address again.
+        // Each status message says how many times the sender has claimed the virtual IP. If that number has changed,
+        // the network may now be directing traffic to the sender, so if we hold the address, we must announce it again.
         contested |= before != null && before.advertisement().claims() != advertisement.claims();
-        // The sender's hook program has just finished, and may have moved the virtual IP away from us. If we hold the
-        // address, we must claim it again.
+        // The sender has just finished taking the virtual IP with its hook program, which asks the hosting provider to
+        // redirect the address. If we consider ourselves the holder, we must claim the address again to get the traffic
+        // back.
         contested |= before != null && before.advertisement().taking() && !advertisement.taking();
     }
 
@@ -276,8 +282,9 @@ final class VipElection {
     }
 
     /**
-     * Returns whether it is time to announce the virtual IP again. Returns false while a peer holds the address or is
-     * unreachable. Such a peer may be serving the clients, and an announcement would steal its traffic.
+     * Returns whether it is time to repeat our announcement of the virtual IP. We do so only while we are in contact
+     * with all peers and none of them also holds the address. Otherwise a peer may be serving the clients, and the
+     * announcement would take its traffic.
      */
     private boolean isRepeatDue(long now) {
         boolean undisputed = holds && fit && !others.isEmpty() && missing.isEmpty() && !hearsHolder();
@@ -285,9 +292,9 @@ final class VipElection {
     }
 
     /**
-     * Updates how long this load balancer has had the virtual IP, and how much client traffic it has received. If two
-     * load balancers have the address at once, these figures decide which one keeps it. Counting stops during such a
-     * conflict, so that both compare the same values.
+     * Updates how long this load balancer has held the virtual IP and how much client traffic it has received. If two
+     * load balancers hold the address at once, each compares its own figures with those last reported by the other to
+     * decide who keeps it. The figures are frozen during such a conflict, so that both reach the same decision.
      */
     private void measureUse(long nanos) {
         long total = clientBytes.getAsLong();
@@ -302,8 +309,9 @@ final class VipElection {
     }
 
     private boolean isReminderDue(long now) {
-        // We may be the one that is cut off, in which case announcing the virtual IP would disturb a working peer. So
-        // announce only if we held the address before the outage, or clients still reach us.
+        // We have lost contact with a peer, but the fault may be on our side. Re-announcing the virtual IP would then
+        // draw traffic away from a working peer. So do it only if we already held the address before losing contact, or
+        // have received client traffic since taking it.
         return reminders.removeIf(due -> now - due >= 0) && fit && !missing.isEmpty() && (incumbent || use.bytes() > 0);
     }
 
@@ -323,12 +331,13 @@ final class VipElection {
     }
 
     private Step claim(String self, boolean draining, long now) {
-        // As a last resort, an unhealthy load balancer may take an abandoned virtual IP. Allow this only during the
-        // REMINDERS period. If the previous holder is in fact alive, its remaining announcements will win the traffic
-        // back.
+        // As a last resort, an unhealthy load balancer may take the virtual IP from a holder that has gone silent. That
+        // holder may be alive and merely cut off from us, in which case it re-announces the address at the times in
+        // REMINDERS. Take over only before the last of those times, so that it can still win the traffic back.
         boolean lastResort = orphaned && !fit && !draining && probes && !reminders.isEmpty();
-        // Check whether we are first in line for the virtual IP. We must normally wait to hear from peers first. Skip
-        // that wait if we released the address while unhealthy and have now recovered.
+        // Check whether we may take the virtual IP and no peer has precedence. We normally listen for peers until
+        // listenUntil before deciding. There is no need to wait if we are taking back an address that we released while
+        // unhealthy, and are now healthy again.
         boolean first = (fit || offered || lastResort)
                 && (now - listenUntil >= 0 || (fit && offered))
                 && others.values().stream().noneMatch(each -> goesFirst(each, self));

@@ -48,8 +48,8 @@ public final class VirtualIp implements Feature {
     private static final Logger log = LoggerFactory.getLogger(VirtualIp.class);
 
     /**
-     * Number of ticks between status broadcasts. The status normally goes only to peers with the same virtual IP. An
-     * occasional broadcast to all load balancers discovers new peers.
+     * This host normally sends its status only to the peers that it knows to share its virtual IP. Once in this many
+     * ticks, it sends the status to all load balancers, so that new peers are discovered.
      */
     private static final int TICKS_PER_BROADCAST = 4;
 
@@ -57,8 +57,9 @@ public final class VirtualIp implements Feature {
     /**
      * When to announce the virtual IP to the network, in ticks since this host took the address.
      *
-     * <p>Announcements stop early on purpose. A disconnected host hears no peers, so it takes the address by mistake.
-     * If it were still announcing after it reconnected, it would draw clients away from the correct host.
+     * <p>There are deliberately only two announcements. A host that is cut off from the network hears no peers, and so
+     * takes the address even though another host has it. If it kept announcing, it would draw clients away from that
+     * host as soon as it was reconnected.
      */
     private static final Set<Long> ANNOUNCEMENTS = Set.of(0L, 4L);
     /** Retry delay after failing to take the virtual IP. The delay lets another load balancer take the address. */
@@ -134,8 +135,8 @@ public final class VirtualIp implements Feature {
         this.hook = config.hook()
                 .map(program -> new FloatingIpHook(program, config.addresses(), hookWorker, this::hookEnded))
                 .orElse(null);
-        // Skip the address-in-use probe if a hook program is configured. Hooks are used in cloud networks, where every
-        // address appears to be in use.
+        // The probe uses ARP to ask whether another host already has the address. Skip it if a hook program is
+        // configured: hooks are used in cloud networks, where the probe would report every address as taken.
         this.probe =
                 kernel == null || hook != null ? null : new AddressProbe(config.addresses(), device, arpWorker, worker);
         this.election = new VipElection(
@@ -177,8 +178,8 @@ public final class VirtualIp implements Feature {
                 hook.check();
             }
         } catch (IOException e) {
-            // The network interface may not be up yet. Report FAILED rather than CONFIGURATION, so that systemd
-            // restarts the process.
+            // The cause may be temporary, such as a network interface that is not up yet. So report FAILED, after which
+            // systemd restarts the process; after a CONFIGURATION error it does not.
             throw new StartException(StartException.Kind.FAILED, "virtual-ip: " + e.getMessage());
         }
         worker.execute(() -> {
@@ -294,7 +295,8 @@ public final class VirtualIp implements Feature {
                     addresses.sendArp();
                 }
             } catch (IOException e) {
-                // Ignore the failure if the address was just released or the link went down.
+                // Sending ARP is expected to fail if we have just released the virtual IP or the network link is down.
+                // Report only other failures.
                 if (holds && addresses.hasLink()) {
                     failed(e);
                 }
@@ -387,7 +389,10 @@ public final class VirtualIp implements Feature {
         });
     }
 
-    /** Removes the virtual IP from this host, unless {@link #release} was called first. Blocks briefly. Idempotent. */
+    /**
+     * Removes the virtual IP from this host. Does nothing after {@link #release}, which leaves the address in place for
+     * the process that replaces this one. Blocks briefly. Idempotent.
+     */
     @Override
     public void close() {
         end(() -> {

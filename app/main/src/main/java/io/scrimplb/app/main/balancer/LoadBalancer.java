@@ -99,7 +99,10 @@ public final class LoadBalancer implements RunningRole {
         return balancer;
     }
 
-    /** Starts a new load balancer with the current configuration. Call this after {@link #release}. */
+    /**
+     * Starts a new load balancer instance in this process, with the same configuration as this one. This instance must
+     * first have given up its ports and files through {@link #release}.
+     */
     public LoadBalancer startAgain(HandoverState handedOver) throws StartException {
         core.files().restore();
         return start(core.config().loaded(), core.listen(), handedOver, proxy -> {});
@@ -183,8 +186,8 @@ public final class LoadBalancer implements RunningRole {
         Duration limit = core.drainTime();
         log.info("draining: {} in flight, waiting up to {} s", proxy.activeExchanges(), limit.toSeconds());
         long start = System.nanoTime();
-        // Drain faster if there is no other load balancer, because new clients cannot be served until this one
-        // restarts.
+        // If this was the only load balancer, nobody serves new clients until it has restarted. In that case, tell the
+        // proxy to hurry, which keeps the outage short.
         boolean clean = proxy.drain(limit, core.cluster().wasOnlyBalancer());
         if (!clean) {
             log.warn("drain timed out: aborting {} in flight", proxy.activeExchanges());
@@ -196,11 +199,11 @@ public final class LoadBalancer implements RunningRole {
     }
 
     /**
-     * If any application is asleep, makes new connections wait for the replacement process. Existing connections are
-     * still served.
+     * Leaves new connections to the process that will replace this one, if any application is asleep (stopped for being
+     * idle). Existing connections are still served.
      *
-     * <p>Call this just before {@link #release}, because this process cannot wake applications afterwards. Clients wait
-     * no longer than during a normal startup.
+     * <p>Call this just before {@link #release}. From then on, this process cannot wake applications, so new clients
+     * are better off waiting for its replacement. They wait no longer than during a normal startup.
      */
     public void leaveSleepersToNext() {
         if (proxy.members().hasSleepingApplication()) {
@@ -213,8 +216,9 @@ public final class LoadBalancer implements RunningRole {
     }
 
     /**
-     * Leaves the cluster and releases ports and files, so that another process can start. This process keeps serving
-     * clients on its last known routes until {@link #drain} or {@link #close} is called.
+     * Leaves the cluster and releases the internal ports and the files that another process needs in order to start.
+     * The client ports stay open: this process keeps serving its last known routes until {@link #drain} or {@link
+     * #close} is called.
      */
     public void release() {
         features.release();

@@ -34,8 +34,9 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
 /**
- * Implements {@code scrimp config set}. In a packaged installation, {@code sudo scrimp lb} and {@code sudo scrimp
- * backend} run this command to save their flags.
+ * Implements {@code scrimp config set}, which saves command-line flags in the configuration file. If Scrimp LB was
+ * installed from a system package, {@code sudo scrimp lb} and {@code sudo scrimp backend} also use this command to make
+ * their flags permanent.
  */
 record ConfigSetCommand(CommandContext context) {
     CommandSpec spec() {

@@ -31,8 +31,8 @@ record MemberCommands(CommandContext context) {
     private static final String MACHINES = "/api/v1/machines";
 
     /**
-     * How long to wait for a secret rotation. A member that has not received the new secret by then loses its
-     * connections.
+     * How long the command that rotates the cluster secret waits for all members to receive the new one. It then lists
+     * the members that still have the old secret.
      */
     private static final Duration ROTATION_WAIT = Duration.ofSeconds(9);
 

@@ -31,12 +31,15 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParameterException;
 
 /**
- * Implements {@code scrimp token create}. The secret is read only from the configuration, because command-line
- * arguments are visible to other users.
+ * Implements {@code scrimp token create}. The cluster secret, which is used to sign tokens, is read from the
+ * configuration. It cannot be given on the command line, where other users could see it.
  */
 final class TokenCreateCommand {
     private static final String BACKEND = "backend";
-    /** Default lifetime of a join token. It is short because a backend needs the token only to join. */
+    /**
+     * Default lifetime of a join token. It can be short, because a backend that has joined receives a credential of its
+     * own and no longer needs the token.
+     */
     private static final String JOIN_TTL = "1h";
     /**
      * Default lifetime of an API token. The lifetime is long because clients need the token for every request, not just

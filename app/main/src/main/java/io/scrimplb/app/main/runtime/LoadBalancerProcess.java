@@ -52,8 +52,9 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
     /**
      * How long the new load balancer may take to find its backends during a handover.
      *
-     * <p>Also used as the readiness timeout if the old process was not ready. Waiting longer would be pointless,
-     * because the new process probably has the same problem.
+     * <p>A handover also waits for the new load balancer to become ready, normally for up to {@code GETTING_READY}. If
+     * the old process was not ready either, the new one probably has the same problem, so this shorter timeout is used
+     * instead.
      */
     private static final Duration FINDING_BACKENDS = Duration.ofSeconds(3);
 
@@ -67,8 +68,9 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
     private static final Duration FIRST_TUNNELS = Duration.ofSeconds(5);
 
     /**
-     * How long a handover may be delayed by a deployment or wake-up in the old process. Must be longer than a request
-     * can stay queued, but shorter than systemd's reload timeout.
+     * While the old process is deploying or waking an application, requests for it are queued and the handover has to
+     * wait. This is the maximum wait. It must be longer than a request can stay queued, but shorter than systemd's
+     * reload timeout.
      */
     private static final Duration HOLDS = Duration.ofSeconds(90);
 
@@ -115,8 +117,8 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
             ServiceManager.ready(System.getenv());
             signals.await(started);
         }
-        // Wait for any replaced load balancer instance in this process to finish its requests. This takes at most the
-        // drain timeout.
+        // After a failed handover, this process starts a new LoadBalancer instance and drains the old one in the
+        // background. Wait for that drain, which takes at most the drain timeout.
         process.retiring.join();
     }
 
@@ -241,8 +243,8 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
      * process serving if the new one is misconfigured, for example with a wrong {@code cluster-secret}.
      */
     private static void checkServes(LoadBalancer next, HandoverState before) throws StartException {
-        // Check that the new process has joined the cluster. Having applications proves nothing, because they may come
-        // from the configuration or from saved state.
+        // Check cluster membership separately from the applications. A process that failed to join may still have
+        // applications, loaded from its configuration or saved state.
         if (!hasFoundCluster(next, before)) {
             throw failure("the new process finds no other cluster member, while the running process has "
                     + before.otherMembers()
@@ -330,8 +332,8 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
     public void release() {
         running.leaveSleepersToNext();
         running.release();
-        // Restart the watchdog. Otherwise it would keep monitoring the threads that we just stopped, and report them as
-        // stuck.
+        // release() has stopped some of the threads that the watchdog monitors. continueWith() restarts the watchdog
+        // without them, so that it does not report them as stuck.
         var unused = signals.continueWith(running);
     }
 
@@ -382,10 +384,10 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
     }
 
     /**
-     * Waits until the new load balancer is ready, and then hands it the old load balancer's clients. Both instances run
-     * in this process.
+     * Replaces one load balancer instance with another inside this process, to recover from a failed handover. Waits
+     * until {@code next} is ready, and then switches client traffic to it.
      *
-     * @param next the new load balancer. On failure it is closed, to free its ports for another attempt
+     * @param next the new instance. On failure it is closed, to free its ports for another attempt
      */
     private void succeed(LoadBalancer before, LoadBalancer next, HandoverState handedOver) {
         boolean done = false;

@@ -34,8 +34,8 @@ final class ProgramClasses {
             "picocli.CommandLine$IExitCodeGenerator");
 
     /**
-     * Packages used mainly by load balancers. Backends skip preloading them, having loaded the few classes they need at
-     * startup.
+     * Packages that a backend does not preload, because they are mainly for load balancers. A backend uses only a few
+     * of their classes, and its normal startup has already loaded those.
      */
     private static final List<String> OF_LOAD_BALANCERS = List.of(
             "io.scrimplb.proxy",
@@ -51,8 +51,8 @@ final class ProgramClasses {
             "io.scrimplb.app.core.store");
 
     /**
-     * The packages that forward client traffic on a backend. A backend preloads the proxy's transport classes only if
-     * one of these packages is in use.
+     * The packages that a backend uses if client traffic passes through its process, as it does with a tunnel. If
+     * neither package is loaded, the backend does not need the proxy's transport classes and does not preload them.
      */
     private static final List<String> FORWARDING =
             List.of("io.scrimplb.proxy.tunnel", "io.scrimplb.app.routing.local.server");
@@ -67,8 +67,8 @@ final class ProgramClasses {
         File jar = new File(System.getProperty("java.class.path", ""));
         if (jar.isFile()) {
             ClassLoader loader = ProgramClasses.class.getClassLoader();
-            // Skip preloading if the class data archive is in use. The archive contains all classes and is never
-            // overwritten.
+            // Preloading protects against an upgrade that overwrites the jar while this process runs. It is unnecessary
+            // if classes come from the JVM's class data archive, which contains them all and is never overwritten.
             if (!ClassDataArchive.isInUse()) {
                 load(jar, loader, unneeded(role, loader));
             }
@@ -77,13 +77,14 @@ final class ProgramClasses {
     }
 
     private static List<String> unneeded(RunningRole role, ClassLoader loader) {
-        // Skip the CLI packages. A process runs only one command, and that command is already loaded.
+        // The CLI packages need no preloading. The command that started this process is already loaded, and no other
+        // command will run in it.
         List<String> packages = new ArrayList<>(List.of("io.scrimplb.app.main.cli", "io.scrimplb.app.core.cli"));
         for (FeatureModule module : ScrimpModules.ALL) {
             String top = module.getClass().getPackageName();
             packages.add(top + ".cli");
-            // On a backend, skip the module's top-level package. The backend needs only the module class, which is
-            // already loaded. The other classes in that package are for load balancers.
+            // A backend need not preload the module's top-level package. It uses only one class from there, the
+            // FeatureModule implementation, which is already loaded.
             if (role instanceof Backend) {
                 packages.add(top);
             }
@@ -98,8 +99,8 @@ final class ProgramClasses {
     }
 
     /**
-     * Preloads the remaining classes of each Scrimp LB package that already has a loaded class. This leaves out
-     * disabled features.
+     * Preloads all classes of the Scrimp LB packages that are in use. A package counts as in use if any of its classes
+     * is already loaded, so the packages of disabled features are skipped.
      *
      * @param program the jar file
      * @param except packages that must not be preloaded
@@ -113,8 +114,8 @@ final class ProgramClasses {
                     .map(name ->
                             name.substring(0, name.length() - SUFFIX.length()).replace('/', '.'))
                     .filter(name -> inUse(name.substring(0, name.lastIndexOf('.')), loader, except))
-                    // Run the inUse filter on all classes before loading any. Loading a class also loads its
-                    // supertypes, which would make more packages appear to be in use.
+                    // Finish filtering before loading anything. A package counts as in use once any of its classes is
+                    // loaded, so preloading a class and its supertypes would let more packages pass the filter.
                     .toList()
                     .forEach(name -> load(name, loader));
         } catch (IOException e) {

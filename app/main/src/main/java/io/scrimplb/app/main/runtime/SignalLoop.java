@@ -28,8 +28,8 @@ public final class SignalLoop {
     private static final int FORCED = 143;
 
     /**
-     * For each signal that may be ignored, a hint about what to use instead. SIGHUP is ignored under {@code nohup}.
-     * SIGINT is ignored if a script starts the process in the background.
+     * Depending on how it was started, the process cannot receive some signals: SIGHUP under {@code nohup}, and SIGINT
+     * as a script's background job. This map tells the user which command to use instead.
      */
     private static final Map<String, String> INSTEAD =
             Map.of("HUP", "'kill -USR1 %d' reloads the configuration", "INT", "'kill %d' stops it");
@@ -70,7 +70,10 @@ public final class SignalLoop {
         }
     }
 
-    /** Starts a graceful shutdown. This call does not count towards the two signals that force an immediate exit. */
+    /**
+     * Starts a graceful shutdown, as the first SIGTERM or SIGINT does. A second signal forces an immediate exit, but
+     * calling this method does not count as a signal.
+     */
     void retire() {
         over = true;
         changes.release();
@@ -82,8 +85,8 @@ public final class SignalLoop {
     }
 
     /**
-     * Replaces the running role. From now on, this loop monitors, reloads and shuts down {@code next}. The caller must
-     * close the previous role.
+     * Replaces the load balancer or backend that this loop monitors, reloads and shuts down. The caller must close the
+     * previous one.
      *
      * @return false if shutdown has already begun, in which case nothing changes
      */
@@ -97,8 +100,8 @@ public final class SignalLoop {
     }
 
     /**
-     * Returns the running role (load balancer or backend), which the caller must shut down. After this call, {@code
-     * continueWith} returns false.
+     * Marks the start of shutdown, after which the running role (load balancer or backend) can no longer be replaced.
+     * Returns that role, for the caller to stop.
      */
     private synchronized RunningRole last(RunningRole first) {
         closing = true;

@@ -51,8 +51,8 @@ import org.slf4j.event.Level;
 
 /**
  * Makes the JVM load and compile code before the first clients arrive. A normal startup warms up only the {@linkplain
- * #requestPath request handling code}. If there is time for a full warm-up, this class runs a complete load balancer on
- * loopback addresses.
+ * #requestPath request handling code}. A process that will replace a running load balancer has more time, because the
+ * old process is still serving. It runs a complete throwaway load balancer on loopback addresses first.
  */
 public final class WarmUp implements AutoCloseable {
     /**
@@ -120,11 +120,11 @@ public final class WarmUp implements AutoCloseable {
     }
 
     /**
-     * Warms up the JVM before a process handover, by running a complete throwaway load balancer. Blocks for several
-     * seconds and ignores failures.
+     * Warms up the JVM before this process takes over from a running load balancer, by running a complete throwaway
+     * load balancer. Blocks for several seconds and ignores failures.
      *
-     * <p>On a busy machine, this cuts the real startup from 5.5 to 0.8 seconds. That matters because neither process
-     * sees backend changes during the startup.
+     * <p>On a busy machine, this cuts the real startup that follows from 5.5 to 0.8 seconds. The extra wait is
+     * worthwhile, because during the real startup neither the old nor the new process sees changes to the backends.
      */
     public static void beforeReplacing(boolean tls) {
         LogLevel level = new LogLevel();
@@ -139,8 +139,8 @@ public final class WarmUp implements AutoCloseable {
     }
 
     /**
-     * Loads the classes that should go into the class data archive. This covers secured clusters, backends and the
-     * status API.
+     * Briefly runs a secured cluster with a backend and calls the status API, so that the JVM loads the classes
+     * involved and can store them in a class data sharing (CDS) archive.
      *
      * @throws IOException on an I/O error, such as a port conflict
      */

@@ -8,8 +8,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Identifies a tenant by domain, port or both. Operators use this setting to reserve an application name for that
- * tenant. For example, {@code blog.example.com} identifies the tenant that serves that domain.
+ * The tenant for whom the operator has reserved an application name. The tenant is identified by a domain that it
+ * serves, a port that it serves, or both. For example, {@code blog.example.com} means whichever tenant serves that
+ * domain.
  */
 public record ApplicationOwner(Optional<String> domain, Optional<Integer> port) {
     private static final Pattern TEXT = Pattern.compile("([^:]*)(?::([1-9][0-9]{0,4}))?");
@@ -22,7 +23,8 @@ public record ApplicationOwner(Optional<String> domain, Optional<Integer> port) 
                     "must be a domain, a port or both, such as blog.example.com, :5432 or blog.example.com:8443, not "
                             + QuotedText.quote(text));
         }
-        // In tenants' application names, "*.example.com" appears as ".example.com". Accept that spelling too.
+        // Accept ".example.com" for "*.example.com". The operator may have copied the domain from a tenant's
+        // application name, where wildcards are written without the asterisk.
         String domain = parts.group(1).startsWith(".") ? "*" + parts.group(1) : parts.group(1);
         return new ApplicationOwner(
                 domain.isEmpty() ? Optional.empty() : Optional.of(NetworkTypes.DOMAIN.parse(domain)),

@@ -53,8 +53,9 @@ public final class ApplicationVersion implements Comparable<ApplicationVersion> 
                 .mapToInt(Integer::parseInt)
                 .toArray();
         String preRelease = Objects.requireNonNullElse(parts.group(3), "");
-        // Drop the last number to get the release line: 1.4.2 and 1.4.3 both belong to line 1.4. If there is only one
-        // number, keep it, since it may be a date, a commit or a major version.
+        // Drop the last number to get the release line: 1.4.2 and 1.4.3 both belong to line 1.4. A version with only
+        // one number, such as a date, forms its own line, because nothing suggests that it is compatible with other
+        // numbers.
         String line = Objects.requireNonNullElse(parts.group(1), "")
                 + Arrays.toString(Arrays.copyOf(numbers, Math.max(1, numbers.length - 1)))
                 + numbers.length + "-"

@@ -5,16 +5,16 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Lists what to strip from an application's requests. Identity headers are stripped so that clients cannot forge them.
- * Passwords and session cookies are stripped so that they do not leak between applications.
+ * Lists what to strip from an application's requests. Headers that identify the user are stripped so that clients
+ * cannot forge them. Passwords and session cookies are stripped so that they do not leak between applications.
  *
- * <p>Where needed, the registry adds this spec as the first filter. It must be replaced with an executable filter
- * before it reaches the proxy.
+ * <p>Where needed, the registry puts this record first in an application's list of filters. The record is only a
+ * description that the proxy cannot run, so it must be replaced with a real filter before the proxy gets the list.
  *
  * @param headers additional identity headers to strip
  * @param cookies the name prefixes of the cookies to strip
  * @param users the users whose passwords are stripped; may contain {@link #ANY_USER}
- * @param logins the application's login services, which may need their own paths on its hosts
+ * @param logins the application's login services, which may need to handle some paths on the application's hosts
  * @param ofTenant whether the requests may go to a tenant
  */
 public record AuthGuardSpec(

@@ -17,8 +17,9 @@ import java.util.stream.Stream;
 /**
  * The settings of the {@code auth} filter, which controls who may use an application.
  *
- * <p>This record performs no authentication. The load balancer replaces it with a working filter after the registry has
- * filled in the {@link Scope}. If the record is ever run as a filter, it rejects all requests.
+ * <p>In a list of filters, this record is only a placeholder. The registry fills in its {@link Scope}, and the load
+ * balancer then replaces it with the filter that performs the authentication. As a safeguard, a placeholder that was
+ * not replaced rejects all requests.
  *
  * @param users the bcrypt hashes by user name; empty if a login service is used
  * @param login the name of a {@link LoginConfig}, or an empty string
@@ -38,9 +39,11 @@ public record AuthSpec(Map<String, String> users, String login, List<String> ema
      * The context of an {@code auth} filter. The registry fills in this record when it attaches the filter to an
      * application.
      *
-     * @param tenant the tenant that is charged for the CPU time of password checks; empty for the operator
+     * @param tenant the tenant that is charged for the CPU time of password checks, or an empty string to charge the
+     *     cluster's operator
      * @param byOperator whether the operator configured the filter
-     * @param login the filter's authentication service; empty if the filter has no usable service
+     * @param login the authentication service that the filter names; empty if it names none or the service cannot be
+     *     used
      */
     public record Scope(String tenant, boolean byOperator, Optional<LoginConfig> login) {
         public static final Scope UNKNOWN = new Scope("", false, Optional.empty());
@@ -140,8 +143,8 @@ public record AuthSpec(Map<String, String> users, String login, List<String> ema
     }
 
     /**
-     * Returns true, so that non-HTTP connections cannot bypass authentication. They carry no credentials, so they are
-     * always rejected.
+     * Returns true, which applies this filter to non-HTTP connections as well as to HTTP requests. Such connections
+     * carry no credentials, so the filter rejects them all. They would otherwise bypass authentication.
      */
     @Override
     public boolean judgesConnections() {

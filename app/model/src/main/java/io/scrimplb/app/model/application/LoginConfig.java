@@ -55,8 +55,9 @@ public record LoginConfig(String name, Kind kind, List<String> headers, List<Str
     /**
      * Returns {@code Authorization} and {@code Cookie}, if they are listed in {@link #headers}.
      *
-     * <p>These two headers are stripped only on domains that use this login. Applications on other domains need them
-     * for their own authentication.
+     * <p>The other headers in that list are stripped from all client requests, to prevent impersonation. These two are
+     * stripped only on domains that use this login, because applications elsewhere need them for their own
+     * authentication.
      */
     public List<String> credentialHeaders() {
         return headers.stream().filter(LoginConfig::isCredential).toList();
@@ -113,8 +114,9 @@ public record LoginConfig(String name, Kind kind, List<String> headers, List<Str
     }
 
     /**
-     * Returns whether this login uses a third-party OpenID Connect provider. Outsiders may have accounts with such a
-     * provider. A provider on a loopback address or within {@code domains} is assumed to be the operator's own.
+     * Returns whether this login uses an OpenID Connect provider run by a third party, where strangers may have
+     * accounts too. A provider counts as third-party unless its host is a loopback address or lies within {@code
+     * domains}.
      */
     public boolean hasForeignProvider() {
         return kind instanceof Oidc oidc

@@ -70,7 +70,12 @@ public record LoginMisfit(String fault, String remedy) {
                         .map(host -> "auth " + outside(login).text("clients of " + host))));
     }
 
-    /** Formats the problem and its remedy as a message. The caller puts the word "auth" in front. */
+    /**
+     * Returns a sentence that states the mistake and its remedy. The sentence lacks its subject, the filter name
+     * "auth", which the caller must prepend.
+     *
+     * @param clients who is affected, such as "clients of example.com"
+     */
     private String text(String clients) {
         return fault + ", so " + clients + " get 503: " + remedy;
     }

@@ -3,11 +3,12 @@ package io.scrimplb.app.model.application;
 import io.scrimplb.proxy.spec.FilterSpec;
 
 /**
- * A marker in the filter list of an application that sets {@code plain-http}. The registry converts the marker into
- * routes and never passes it to the proxy.
+ * Represents the {@code plain-http} setting, which serves HTTP requests instead of redirecting them to HTTPS. It is
+ * only a marker in the application's filter list: the registry converts it into routes and never passes it to the
+ * proxy.
  *
- * <p>The setting is stored as a filter because filters stay in effect while an application has no endpoints. Otherwise
- * HTTP requests would be redirected to HTTPS during an outage, and browsers would cache that redirect.
+ * <p>The setting is stored among the filters because they are remembered while an application has no endpoints. If it
+ * were lost during an outage, browsers would get the redirect and cache it.
  */
 public enum PlainHttp implements FilterSpec {
     WANTED

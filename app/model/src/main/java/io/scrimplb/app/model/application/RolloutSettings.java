@@ -9,12 +9,14 @@ import java.util.OptionalInt;
 /**
  * Controls how requests are divided among an application's versions.
  *
- * @param gate whether to hold back incompatible versions. If false, this version is compatible with all others
- * @param prefer which version to favor; ignored if there is a canary
- * @param canary the percentage of clients that get the new version, from 0 to 100; empty for no canary
- * @param canaryKey how clients are identified for the canary
+ * @param gate whether to keep incompatible versions from serving requests side by side. If false, the version that has
+ *     these settings is treated as compatible with all others
+ * @param prefer which version to favor; ignored during a canary release
+ * @param canary the percentage of clients that get the new version, from 0 to 100; empty for no canary release
+ * @param canaryKey how clients are identified during a canary release
  * @param pin a header or cookie that lets a request choose its version
- * @param automatic the rules for automatic promotion and rollback. If present, {@code canary} is ignored
+ * @param automatic the rules for automatic promotion and rollback. If present, they set the percentage instead of
+ *     {@code canary}
  */
 public record RolloutSettings(
         boolean gate,
@@ -23,7 +25,10 @@ public record RolloutSettings(
         HashKey canaryKey,
         Optional<HashKey> pin,
         Optional<Automatic> automatic) {
-    /** By default, compatible versions serve requests side by side, and incompatible versions wait. */
+    /**
+     * The default settings. Compatible versions serve requests side by side. A version that is incompatible with those
+     * in service is held back.
+     */
     public static final RolloutSettings DEFAULT = new RolloutSettings(
             true, Prefer.NONE, OptionalInt.empty(), HashKey.CLIENT, Optional.empty(), Optional.empty());
 
@@ -69,7 +74,8 @@ public record RolloutSettings(
     }
 
     /**
-     * Returns the percentage of clients that a new version receives at the given step, or empty if there is no canary.
+     * Returns the percentage of clients to send to the new version. For an automatic rollout, this depends on {@code
+     * step}. Otherwise it is the fixed {@code canary} setting, which may be empty.
      */
     public OptionalInt canary(int step) {
         return automatic

@@ -31,9 +31,10 @@ public final class VersionRange {
     private volatile @Nullable RangeList range;
 
     /**
-     * Creates a range.
+     * Creates a range without {@linkplain #isValid validating} it.
      *
-     * @param text the range; if it is not {@linkplain #isValid valid}, it matches only the version with identical text
+     * @param text a range expression. Any other text, such as a commit ID, matches only the version with exactly that
+     *     text
      */
     public VersionRange(String text) {
         this.text = text;

@@ -39,7 +39,7 @@ public record Problem(
     /** The condition of an application that cannot serve any requests. */
     public static final String DOWN = "down";
 
-    /** The condition of an application that still works although one of its endpoints is unavailable. */
+    /** Means that one of an application's endpoints is unavailable, but the application still works. */
     public static final String DEGRADED = "degraded";
 
     /** Means that an application's requests are failing even though its endpoints appear healthy. */
@@ -48,16 +48,16 @@ public record Problem(
     /** Means that an application is not running its intended version, after a rollback or failover. */
     public static final String VERSION = "version";
 
-    /** The condition of a machine that does not answer or is gone. */
+    /** Means that a machine is not responding or has left the cluster. */
     public static final String AWAY = "away";
 
-    /** The condition of a certificate or token that has expired, or will soon. */
+    /** Means that a certificate or token has expired or is about to. */
     public static final String EXPIRY = "expiry";
 
-    /** The condition of a port that has only the self-signed fallback certificate. */
+    /** Means that a port has no proper certificate and is using the self-signed fallback. */
     public static final String SELF_SIGNED = "self-signed";
 
-    /** The condition reported when a list of problems has been truncated. */
+    /** Means that there are too many problems to list, so some have been left out. */
     public static final String FULL = "full";
 
     /**
@@ -73,7 +73,8 @@ public record Problem(
     public static final Comparator<Problem> ORDER =
             Comparator.comparing(Problem::severity).thenComparing(Problem::since);
 
-    // Names of placeholders that mean the same in the text of every problem.
+    // The text of a problem is a template with named placeholders. The following names have the same meaning in every
+    // template.
     public static final String NAME = "name";
     public static final String MACHINE = "machine";
 
@@ -133,7 +134,8 @@ public record Problem(
     /**
      * Returns a copy that gets its own alert instead of being grouped with similar problems.
      *
-     * <p>Each distinct message raises a new alert, so the message must not contain changing values such as counts.
+     * <p>The copy is identified by its message. The message must therefore not contain changing values such as counts,
+     * or every change would raise a new alert.
      */
     public Problem withOwnAlert() {
         return withKey(Integer.toHexString(message().hashCode()));

@@ -17,15 +17,15 @@ public interface ProblemCode {
      * The defaults and text templates of a problem code.
      *
      * <p>In a template, <code>{name}</code> stands for the affected object, and <code>{machine}</code> for the affected
-     * machine. All other words in braces are parameters, ordered by first appearance.
+     * machine. All other words in braces are parameters, whose arguments are passed in order of first appearance.
      *
      * @param kind the type of the affected object, such as "application"
      * @param summary a headline without a final period
      * @param message full sentences that describe the problem and its consequences; empty to use the text of the
      *     underlying causes
      * @param hint full sentences that say what to do; may be empty
-     * @param condition the state of the affected object, such as {@link Problem#DOWN}; may be empty. A problem with a
-     *     condition keeps its identity when its arguments change
+     * @param condition the state of the affected object, such as {@link Problem#DOWN}; may be empty. If it is set,
+     *     reports that differ only in their arguments count as the same ongoing problem
      */
     record Definition(Severity severity, String kind, String summary, String message, String hint, String condition) {
 

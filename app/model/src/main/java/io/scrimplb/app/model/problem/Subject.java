@@ -10,8 +10,8 @@ public record Subject(String kind, String name) {
     public static final String APPLICATION = "application";
 
     /**
-     * The kind used for problems in an application file. The subject is named only if the application is still running
-     * on its last valid settings.
+     * The kind of subject for problems in a file that defines applications. If an application in a broken file keeps
+     * running on its last valid settings, the subject's name is that application's name. Otherwise the name is empty.
      */
     public static final String APPLICATION_FILE = "application-config-dir";
 

@@ -178,8 +178,9 @@ public final class DocumentEditor {
     }
 
     /**
-     * Returns the index of the first match for {@code element} at or after {@code from}, or -1 if there is none.
-     * Objects match if they have the same keys. Other values must be equal.
+     * Returns the index of the first counterpart of {@code element} in {@code list}, starting at {@code from}, or -1 if
+     * there is none. The counterpart of an object is an object with the same keys, whatever their values. For anything
+     * else, it is an equal element.
      */
     private static int indexOfCounterpart(JsonNode element, JsonNode list, int from) {
         for (int i = from; i < list.size(); i++) {
@@ -264,7 +265,8 @@ public final class DocumentEditor {
                 return;
             }
         } catch (UneditableException broken) {
-            // Do not report a syntax error, because our own edit caused it. Fall through to the error below.
+            // Our edit produced invalid syntax. The parser's message would wrongly blame the user's document, so throw
+            // the general error below instead.
         }
         throw new UneditableException("its layout is too unusual to be changed automatically");
     }
@@ -424,8 +426,7 @@ public final class DocumentEditor {
                 return parsed;
             }
         } catch (IOException invalid) {
-            // Discard the parser's message, which may quote a secret. The configuration loader reports syntax errors
-            // safely.
+            // The parser's message may quote a secret from the document, so throw the generic error below instead.
         }
         throw new UneditableException("it has a syntax error");
     }

@@ -120,7 +120,8 @@ public final class DocumentParser {
             throw new TooDeep(origin);
         }
         if (parser instanceof YAMLParser yaml && yaml.isCurrentAlias()) {
-            // Do not quote the alias in the message. It may really be a secret that starts with "*".
+            // Keep the alias name out of the message. YAML reads any unquoted value that starts with "*" as an alias,
+            // so it might actually be a password.
             problems.add(
                     origin,
                     "",

@@ -11,8 +11,8 @@ import java.util.Optional;
  *     default
  * @param required whether the enclosing object must contain the key
  * @param secret whether the value is masked wherever it is shown
- * @param protects whether this is a security setting. If so, a null value is an error, rather than being treated as
- *     unset
+ * @param protects whether this is a security setting. A null value normally means "unset", but for a security setting
+ *     it is an error, so that protection is not turned off by accident
  * @param doc a short description for the reference page
  * @param aliases alternative names for the key
  * @param <T> the Java type that the value is converted to

@@ -92,8 +92,8 @@ final class LineWriter {
         try {
             out = target.open();
             if (!cutLine) {
-                // The target is open, so clear the problem. After a write failure, however, only a successful write
-                // clears it.
+                // Clear the reported problem if it was only a failure to open the target. If a write failed, the
+                // problem remains until a write succeeds.
                 problems.set(List.of());
             }
             return true;

@@ -168,7 +168,8 @@ public final class QueuedAccessLog implements AccessLog, AutoCloseable {
                 more = writeSome();
                 logOverflow();
             } catch (OutOfMemoryError e) {
-                // Keep this thread alive, or access logging would stop until the next restart.
+                // Carry on despite the error. If this thread died, access logging would stop until the process is
+                // restarted.
                 LOG.debug("not enough memory", e);
             }
             if (!more) {

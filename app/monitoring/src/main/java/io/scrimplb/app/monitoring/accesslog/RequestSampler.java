@@ -42,8 +42,8 @@ public final class RequestSampler {
     static final int KEPT_ORDINARY = 128;
 
     /**
-     * The maximum number of per-application ring buffers for ordinary (neither failed nor slow) requests. Together
-     * these buffers take up to 2 MB.
+     * The maximum number of applications that get their own buffer for sampled requests that were neither failed nor
+     * slow. Further applications share one buffer. The limit keeps memory use to about 2 MB.
      */
     static final int MAX_ORDINARY_RINGS = 32;
 
@@ -60,7 +60,10 @@ public final class RequestSampler {
         private final Map<String, Ring> rings = new ConcurrentHashMap<>();
         private final Ring shared;
 
-        /** Each ring accepts {@code perSecond} requests per second, with bursts of up to {@code burst}. */
+        /**
+         * Creates the store. Each application's buffer holds {@code capacity} samples. It accepts {@code perSecond} new
+         * samples per second on average, and up to {@code burst} at once.
+         */
         Kind(RequestSeverity severity, int capacity, int maxRings, int perSecond, int burst) {
             this.severity = severity;
             this.capacity = capacity;
@@ -94,8 +97,9 @@ public final class RequestSampler {
         private final AccessLog unlogged = new Entrance(this, false);
 
         /**
-         * Limits the sampling rate (leaky bucket). Each sample moves this timestamp forward, and sampling pauses while
-         * the timestamp is too far in the future. Races between event loops are harmless.
+         * The time at which the leaky bucket that limits the sampling rate will be empty. Each sample adds a fixed
+         * interval, and samples are refused while this time is more than {@code burstNanos} away. Event loops update it
+         * without locking, so the limit is approximate.
          */
         private volatile long fullUntil = nanoTime.getAsLong();
 
@@ -192,11 +196,11 @@ public final class RequestSampler {
     }
 
     /**
-     * Returns the requests and connections recorded under the {@code log-requests} setting, most recently finished
-     * first.
+     * Returns the sampled requests and connections that the {@code log-requests} setting selects for logging, most
+     * recently finished first.
      *
-     * <p>This method does not apply the query's status class or text filter. If either is set, the caller must filter
-     * the result and then cut it to the query's limit.
+     * <p>Filtering by the query's status class or search text is left to the caller. If the query has either, the
+     * caller must also apply the query's limit, after filtering.
      */
     public List<SampledRequest> log(LogQuery query) {
         long now = nanoTime.getAsLong();

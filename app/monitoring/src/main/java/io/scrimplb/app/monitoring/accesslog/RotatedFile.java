@@ -30,7 +30,8 @@ final class RotatedFile implements LogTarget {
     private @Nullable SeekableByteChannel channel;
 
     /**
-     * The file size that triggers the next rotation. After a failed rotation, the threshold grows by {@code maxBytes}.
+     * The file size that triggers the next rotation, normally {@code maxBytes}. A failed rotation raises it by another
+     * {@code maxBytes}, so that we do not retry on every write.
      */
     private long limit;
 

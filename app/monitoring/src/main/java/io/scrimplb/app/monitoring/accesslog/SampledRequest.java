@@ -9,18 +9,19 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A finished request or raw TCP connection. The query string is omitted because it may contain secrets.
+ * A finished request or raw TCP connection.
  *
  * @param time the start time
  * @param application the application name, or null if no route matched
  * @param http whether this was a valid HTTP request
- * @param method the HTTP method. For other traffic, a protocol name such as {@code tcp}
- * @param url the request URL. For other traffic, the port and any host name
+ * @param method the HTTP method or, if {@code http} is false, a protocol name such as {@code tcp}
+ * @param url the request URL without the query string, which may contain secrets. If {@code http} is false, the port
+ *     and any host name
  * @param status the response status, or 0 if there was no response
- * @param durationNanos the time until the response headers. Without a response, the total duration
+ * @param durationNanos the time until the response headers, or the total duration if there was no response
  * @param endpoint the address of the last endpoint tried, or null
  * @param error the error that the load balancer detected, or null
- * @param client the client's address; recorded only for requests that match {@code log-requests}
+ * @param client the client's address; recorded only for requests that the {@code log-requests} setting selects
  */
 public record SampledRequest(
         Instant time,

@@ -13,11 +13,17 @@ import java.util.Optional;
 record AlertMessage(TrackedProblem tracked, Instant began, Optional<Instant> ended, Outcome outcome) {
     enum Outcome {
         SOLVED,
-        /** The problem was replaced by another with the same summary, such as the next error in the same file. */
+        /**
+         * The problem is gone, but another with the same summary has taken its place. For example, fixing one error in
+         * a file has revealed the next.
+         */
         CHANGED,
         /** An operator has announced maintenance. */
         MAINTENANCE,
-        /** The cluster member that reported the problem has gone offline, so the outcome is unknown. */
+        /**
+         * The cluster member that reported the problem has gone offline, so we cannot tell whether the problem still
+         * exists.
+         */
         UNKNOWN
     }
 

@@ -38,14 +38,14 @@ public final class Alerts implements AutoCloseable {
     private static final Duration LONGEST_INTERVAL = Duration.ofSeconds(5);
 
     /**
-     * Target number of polls during the {@code alerts.after} delay. A problem triggers an alert only if it outlasts
-     * that delay.
+     * A problem triggers an alert once it has lasted for the time set in {@code alerts.after}. We aim to poll the
+     * problem list this many times within that period.
      */
     private static final int EVALUATIONS = 5;
 
     /**
-     * Minimum number of polls during the {@code alerts.after} delay, even if polling is expensive. The load balancers
-     * need several polls to agree on who sends an alert.
+     * We poll the problem list less often when polls are slow, but always at least this many times within the {@code
+     * alerts.after} delay. The load balancers need several polls to agree on who sends an alert.
      */
     private static final int MIN_EVALUATIONS = 4;
 
@@ -61,8 +61,8 @@ public final class Alerts implements AutoCloseable {
     private static final Duration MESSAGE_LIFETIME = LONGEST_PAUSE.multipliedBy(3);
 
     /**
-     * A dummy peer ID for incidents restored from disk. The peer with the lowest ID sends the alerts, so the dummy ID
-     * must sort last.
+     * Incidents restored from disk are treated as if a peer with this ID had reported them. The peer with the lowest ID
+     * is responsible for sending an alert, so this ID sorts last to ensure that a real load balancer is chosen.
      */
     private static final String PREDECESSOR = "\uffff";
 
@@ -95,8 +95,9 @@ public final class Alerts implements AutoCloseable {
     /**
      * Creates the alert service. The suppliers are called on every poll.
      *
-     * @param status supplies the status. Supplies empty during startup, to avoid false alarms
-     * @param shared supplies the shared configuration, for telling a real recovery from the start of maintenance
+     * @param status supplies this load balancer's status, or empty during startup, to avoid false alarms
+     * @param shared supplies the shared configuration, which tells what is in maintenance. A problem that disappears
+     *     because maintenance has begun is not reported as solved
      * @param file preserves the open incidents across restarts
      */
     public Alerts(
@@ -150,8 +151,8 @@ public final class Alerts implements AutoCloseable {
     }
 
     /**
-     * Checks for problems and queues any alerts that are due. If the check fails, this load balancer stops reporting to
-     * its peers, so that a peer eventually takes over alerting.
+     * Polls the problem list and queues any alerts that are due. If the poll itself cannot be completed, stops sending
+     * our incidents to the peers, so that one of them eventually sends the alerts in our place.
      */
     private void evaluateOrWithdraw(PeerView view) {
         boolean evaluated = false;
@@ -201,11 +202,11 @@ public final class Alerts implements AutoCloseable {
     }
 
     /**
-     * Restores the incidents that were open before a restart. Skipped if there are other load balancers, since they
-     * have newer information.
+     * Restores the incidents that were open before a restart, unless other load balancers are present to supply newer
+     * information.
      *
-     * <p>Restored incidents stay open for the {@code MESSAGE_LIFETIME} period. Otherwise they could be reported as
-     * solved before this process has had time to detect them.
+     * <p>A restored incident stays open for at least {@code MESSAGE_LIFETIME}. This gives the new process time to
+     * detect the problem again, instead of wrongly reporting it as solved.
      */
     private void restore(PeerView view, Instant now) {
         Collection<SharedIncident> open =
@@ -273,8 +274,9 @@ public final class Alerts implements AutoCloseable {
     /**
      * Returns each peer's latest incidents, keyed by member ID.
      *
-     * <p>When a peer leaves or stops reporting, it appears in the result one last time. Incidents with undelivered
-     * alerts are omitted from that last entry, so that another load balancer sends those alerts.
+     * <p>A peer that has left or stopped reporting is included once more and then forgotten. That last entry lists only
+     * the incidents for which the alert was delivered. We thus avoid repeating those alerts, and do not rely on the
+     * peer to send the others.
      */
     private Map<String, Map<String, SharedIncident>> others(PeerView view, Instant now) {
         Map<String, Map<String, SharedIncident>> others = new HashMap<>();

@@ -26,8 +26,8 @@ final class Incident {
     static final Duration AWAY_LIMIT = Duration.ofMinutes(10);
 
     /**
-     * After a member reconnects, it has this much time to report its problem again. Otherwise the problem counts as
-     * solved.
+     * An incident stays open while the member that reported the problem is offline. If that member reconnects and does
+     * not report the problem again within this time, the problem counts as solved.
      */
     static final Duration RETURN_GRACE = Duration.ofSeconds(15);
 
@@ -116,8 +116,8 @@ final class Incident {
         boolean earlier = !isOpen(state) || other.since().isBefore(since);
         if (other.state() == State.TOLD && other.since().isAfter(over) && earlier) {
             if (!isOpen(state)) {
-                // We learned of this incident from a peer and may not have seen the problem ourselves. Set lastSeen, or
-                // we would immediately report the problem as solved.
+                // A problem counts as solved once it has not been seen for a while. Treat the peer's report as a
+                // sighting, or the incident could end as soon as we open it.
                 lastSeen = now;
             }
             state = State.TOLD;

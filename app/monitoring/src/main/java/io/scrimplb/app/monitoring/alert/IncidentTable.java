@@ -50,8 +50,8 @@ final class IncidentTable {
     }
 
     /**
-     * Returns true if the message says "solved" although a problem with the same summary still exists. For example,
-     * fixing one error in a file may reveal a second error.
+     * Returns whether a "solved" alert would be misleading, because another problem with the same summary exists. For
+     * example, a file may still be invalid because fixing one error revealed the next.
      *
      * @param found the current problems
      */

@@ -28,20 +28,23 @@ import java.util.stream.Stream;
 /**
  * Groups related problems into an incident, which causes a single alert. Not thread-safe.
  *
- * <p>Problems are grouped by subject, state and key. If a problem has neither a state nor a key, its summary is used
- * instead.
+ * <p>Problems belong together if their {@code subject}, {@code state} and {@code key} are equal. Problems that have
+ * neither a state nor a key are grouped by subject and summary.
  *
- * <p>To prevent alert floods, each tenant may have only a few incidents per category, such as applications. The
- * operator may have more. Excess problems are merged into one "too many alerts" incident.
+ * <p>To prevent alert floods, each tenant has a quota of incidents for each kind of subject, such as applications. The
+ * operator has a larger quota. Problems beyond a quota are merged into one "too many alerts" incident.
  */
 final class ProblemIncidents {
     /**
-     * The maximum number of incidents that a tenant can have in one category, such as applications. The limit prevents
-     * alert floods. An incident keeps counting for an hour after it ends.
+     * The maximum number of incidents per tenant and problem category, to prevent alert floods. Both open incidents and
+     * those that ended within the last hour count towards the limit.
      */
     static final int QUOTA = 10;
 
-    /** The per-category incident limit for the operator. Application outages are exempt from this limit. */
+    /**
+     * Replaces {@code QUOTA} for incidents that concern the operator rather than a tenant. An outage of one of the
+     * operator's applications is always reported and does not count towards this limit.
+     */
     static final int OPERATOR_QUOTA = 30;
 
     static final Duration QUOTA_PERIOD = Duration.ofHours(1);
@@ -52,7 +55,10 @@ final class ProblemIncidents {
      */
     private static final int DAMPING = 4;
 
-    /** Problems in this category never trigger alerts, because anyone who can reach the cluster port can cause them. */
+    /**
+     * The problem category that never triggers alerts. Anyone who can reach the cluster port can cause these problems,
+     * and could otherwise flood the operator with alerts.
+     */
     private static final String CLUSTER = "cluster";
 
     /** If a problem's subject has one of these kinds, the subject's name identifies a cluster member. */
@@ -169,9 +175,9 @@ final class ProblemIncidents {
                             .of(object)
                             .withSubject(quota.get())
                             .withSeverity(tracked.problem().severity()));
-            // The alert quota is used up, so report the problem under the "too many alerts" incident. That incident
-            // stays open for an extra QUOTA_PERIOD. Otherwise it could keep closing and reopening, with a new alert
-            // each time.
+            // The quota is used up, so add the problem to the shared "too many alerts" incident. Keep that incident
+            // open for QUOTA_PERIOD after its last problem is gone, so that it does not keep closing and reopening,
+            // with an alert each time.
             return open.getOrDefault(
                     others.key(), new Episode(others, Optional.empty(), since, now, false, QUOTA_PERIOD));
         }
@@ -196,8 +202,9 @@ final class ProblemIncidents {
     private static TrackedProblem track(Member self, Problem problem) {
         IncidentKind kind = IncidentKind.of(problem);
         Subject subject = problem.subject();
-        // Unnamed subjects, such as the access log, exist on every load balancer. To tell them apart, add this load
-        // balancer's name and address. (The member ID would not survive a restart.)
+        // A subject without a name, such as the access log, exists on every load balancer, so say which load balancer
+        // is meant. Use its name and address rather than its member ID, so that the incident keeps its identity after a
+        // restart.
         String place = subject.name().isEmpty()
                 ? subject + " on " + self.name() + " " + AddressText.of(self.address())
                 : subject.toString();

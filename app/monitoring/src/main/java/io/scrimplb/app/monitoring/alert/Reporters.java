@@ -14,10 +14,11 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Tracks which cluster members are online. This is needed to tell a solved problem from a problem whose reporter went
- * offline. Immutable.
+ * Records which cluster members are online. When a member stops reporting a problem, this shows whether the problem was
+ * solved or the member just went offline. Immutable.
  *
- * <p>Members have names such as "the backend web1". Names survive a restart, except for tenants' backends.
+ * <p>Members are identified by names such as "the backend web1". A tenant's backend gets a new name when it restarts;
+ * all other members keep theirs.
  *
  * @param backends maps each backend's handle to its name
  * @param present the names of the online members
@@ -30,8 +31,8 @@ record Reporters(Map<String, String> backends, Set<String> present) {
         for (MemberStatus member : members) {
             if (member.role() == Role.BACKEND) {
                 Claims claims = member.claims();
-                // Use the host name only for the operator's own backends. A tenant could choose a host name that
-                // impersonates another machine.
+                // Identify the operator's backends by host name, but tenants' backends by their handle. A backend
+                // reports its own host name, so a tenant could use it to pose as another machine.
                 String name =
                         "the backend " + (claims != null && claims.isOperator() ? member.host() : member.handle());
                 backends.put(member.handle(), name);

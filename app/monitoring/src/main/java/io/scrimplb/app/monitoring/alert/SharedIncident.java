@@ -17,8 +17,8 @@ import java.util.Map;
  * @param tracked the problem, without its message text
  * @param seen whether the sender currently sees the problem
  * @param since when the incident began
- * @param over a cutoff time, or {@link Instant#EPOCH} for none. Any occurrence of this problem that began by the cutoff
- *     is already resolved
+ * @param over tells the receiver that any incident of this problem that began at or before this time has been resolved;
+ *     {@link Instant#EPOCH} if there is nothing to tell
  */
 record SharedIncident(TrackedProblem tracked, State state, boolean seen, Instant since, Instant over) {
     /**
@@ -37,7 +37,7 @@ record SharedIncident(TrackedProblem tracked, State state, boolean seen, Instant
             new Codec<>(SharedIncident::write, text -> read(text).values());
 
     enum State {
-        /** The incident has not started, or its end has been reported. */
+        /** No incident is open. Either there has been none, or the last one has been reported as ended. */
         NONE,
         /** The problem has not lasted long enough to be reported. */
         PENDING,

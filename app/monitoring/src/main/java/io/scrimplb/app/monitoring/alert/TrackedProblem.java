@@ -7,8 +7,8 @@ import io.scrimplb.app.model.problem.ProblemCode;
  * A problem that may trigger an alert. Across the cluster, problems with the same kind and subject form one incident.
  *
  * @param subject the affected object, such as an application's name
- * @param problem the details. If only peers have seen the problem, its message is empty. Its reporter field is
- *     described in {@link Reporters}
+ * @param problem the details, including who reported the problem (see {@link Reporters}). The message text is empty if
+ *     this load balancer knows of the problem only from other load balancers
  */
 record TrackedProblem(IncidentKind kind, String subject, Problem problem) {
 

@@ -166,8 +166,8 @@ final class WebhookQueue {
     }
 
     /**
-     * Moves a failed message to the back of the retry queue, along with all other messages about the same incident. The
-     * webhook may still accept messages about other incidents.
+     * Moves a failed message to the back of the retry queue, so that it does not hold up messages about other
+     * incidents. All messages about the same incident move with it, to keep them in order.
      */
     private void moveToRetryQueue(AlertMessage message) {
         for (Deque<AlertMessage> queue : List.of(failed, waiting)) {

@@ -27,8 +27,8 @@ record WebhookResponse(int status, Optional<Duration> retryAfter, String text) {
 
     private static final int MAX_CHARS = 200;
     /**
-     * Error messages mask any part of the webhook URL that is long enough to be a secret. Short parts such as {@code
-     * api} stay visible.
+     * A webhook URL may contain a secret, so error messages mask any part of it that has at least this many characters.
+     * Shorter parts, such as {@code api}, stay visible.
      */
     private static final int SHORTEST_SECRET = 6;
 

@@ -122,9 +122,9 @@ public final class MachineResource implements Feature, MembershipEvents {
             String host = member.map(MemberStatus::host).orElse(listing.name());
             String handle = member.map(MemberStatus::handle).orElse(host);
             boolean away = listing.present().isEmpty();
-            // The console normally merges a backend and a load balancer on the same machine into one row. Keep a
-            // separate row if the backend belongs to a tenant (for the Revoke button) or uses an old secret (for the
-            // warning).
+            // The console normally shows a backend and a load balancer on the same machine in one row. However, a
+            // tenant's backend needs its own row to show a Revoke button, and a backend with an outdated secret needs
+            // one to show a warning.
             boolean needsOwnRow = !listing.claims().isOperator() || !listing.hasPresentSecret();
             // Show the full name if the short one is ambiguous. Always show it for a tenant's backend, which could
             // otherwise pose as one of the operator's machines.

@@ -45,8 +45,8 @@ final class ApplicationDetails {
         List<ApplicationEntry> applications = reader.applications(all);
         if (applications.isEmpty()) {
             Status selected = reader.status(all);
-            // The application is either unknown or was rejected. If it was rejected, the problem list has the reason,
-            // so show that.
+            // No application of this name is being served. If a problem mentions the name, show it as the reason.
+            // Otherwise report the name as unknown.
             throw selected.problems().isEmpty()
                     ? ProcessApi.unknown(name, fleet.path("applications"))
                     : new CommandFailure(

@@ -26,7 +26,10 @@ public record StatusCommand(CommandContext context) {
     /** Maximum number of rows per table, so that the output fits on one screen. */
     private static final int MAX_ROWS = 12;
 
-    /** Maximum number of problems shown. Showing problems is more important than fitting on one screen. */
+    /**
+     * Maximum number of problems shown. The limit is high, because problems should be listed even if the output then no
+     * longer fits on one screen.
+     */
     private static final int MAX_PROBLEMS = 100;
 
     public CommandSpec spec() {

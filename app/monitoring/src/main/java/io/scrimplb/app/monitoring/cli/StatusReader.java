@@ -36,7 +36,7 @@ final class StatusReader {
                 status.path("revision").asLong());
     }
 
-    /** Returns whether the process is a backend, which has little information about the cluster. */
+    /** Returns whether the process being queried is a backend rather than a load balancer. */
     boolean ofBackend() {
         return header.role().equals("backend");
     }
@@ -121,8 +121,8 @@ final class StatusReader {
     private record Lists(List<MemberEntry> members, List<ProblemEntry> problems, List<String> unanswered) {}
 
     /**
-     * An application as listed in a backend's status response. The {@code endpoints} list is filled in only for a
-     * sleeping application.
+     * An application as listed in a backend's status response. That response normally leaves {@code endpoints} empty. A
+     * non-empty list is its way of saying that the application is asleep.
      */
     private record Offered(String name, @Nullable String protocol, List<String> routes, List<Sleeping> endpoints) {
         ApplicationEntry toEntry() {

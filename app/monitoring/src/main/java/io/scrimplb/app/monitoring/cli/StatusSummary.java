@@ -83,8 +83,8 @@ final class StatusSummary {
     }
 
     /**
-     * Formats an application's name for {@code scrimp status} on a backend: "blog" or "blog (sleeping)". A backend
-     * signals sleep by listing a placeholder endpoint.
+     * Formats an application's name for {@code scrimp status} on a backend: "blog" or "blog (sleeping)". A backend's
+     * status normally lists no endpoints. It lists a placeholder endpoint only to mark an application as sleeping.
      */
     static String nameAtBackend(ApplicationEntry application) {
         return application.name() + (application.endpoints().isEmpty() ? "" : " (sleeping)");
@@ -101,7 +101,10 @@ final class StatusSummary {
                         + ", served by " + count(fleet, Role.LOAD_BALANCER));
     }
 
-    /** Returns the first problem, or any other reason why clients are not being served. */
+    /**
+     * Describes the cluster's first reported problem. If none is reported, points out that there are no applications,
+     * or that some are closed for maintenance. Returns empty if none of this applies.
+     */
     static Optional<String> trouble(Status fleet, List<ApplicationEntry> applications) {
         int more = fleet.problems().size() - 1;
         if (more >= 0) {

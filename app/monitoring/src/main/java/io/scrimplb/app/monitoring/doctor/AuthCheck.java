@@ -73,8 +73,8 @@ final class AuthCheck {
     }
 
     /**
-     * Finds a port that serves the application without TLS. Plain HTTP listeners are ignored if there are trusted
-     * proxies, because those proxies may terminate TLS.
+     * Finds a port on which clients reach the application without TLS. If trusted proxies are configured, a plain HTTP
+     * listener does not count, because clients may be using TLS to a proxy in front of it.
      */
     private static Optional<String> clearTextPort(ProxySpec spec, String application) {
         Set<String> unencrypted = spec.listeners().stream()
@@ -92,9 +92,9 @@ final class AuthCheck {
     }
 
     /**
-     * Runs the check on a backend. Warns about each application that requires authentication but listens on all
-     * interfaces, because clients could connect to it directly. Authentication that is configured only on the load
-     * balancer is not visible here.
+     * Runs the check on a backend. Warns about each application that has an auth filter and listens on all interfaces.
+     * The filter runs on the load balancer, so clients could bypass it by connecting to the application directly. Only
+     * filters declared on this backend are considered, because it cannot see the load balancer's configuration.
      */
     static List<Problem> run(List<Application> applications, IntPredicate isOpen) {
         return applications.stream()
@@ -115,8 +115,9 @@ final class AuthCheck {
     }
 
     /**
-     * Returns whether another program listens on {@code port} on all interfaces. Our own sockets do not count, because
-     * they accept connections only from load balancers.
+     * Returns whether another program listens on {@code port} on all interfaces, which would let clients bypass the
+     * load balancer's authentication. Ports on which Scrimp LB itself serves an application are ignored, because they
+     * accept connections only from load balancers.
      */
     static boolean listensEverywhere(int port) {
         return SocketTable.listeners(port).stream()

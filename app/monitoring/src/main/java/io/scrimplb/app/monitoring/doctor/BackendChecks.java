@@ -82,8 +82,8 @@ public final class BackendChecks {
             if (application.isStopped()) {
                 findings.add(DoctorFinding.APPLICATION_ASLEEP.of(application.name()));
             } else if (application.options().content() != null && !known.contains(application.name())) {
-                // A directory or Unix socket has no port to probe. No problem has been reported for it, so assume that
-                // it works.
+                // This application is served from a directory or Unix socket, so there is no port to probe. Since it is
+                // not among those with known problems, count it as working.
                 answering.add(application.name());
             } else if (application.hasPort()
                     && application.protocol().usesTcp()

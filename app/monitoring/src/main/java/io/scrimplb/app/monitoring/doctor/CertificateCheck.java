@@ -25,7 +25,8 @@ final class CertificateCheck {
         if (certificates.stream()
                 .anyMatch(one -> one.origin() == CertificateSource.SELF_SIGNED
                         || one.problem().isPresent())) {
-            // Report only pending certificate orders. Other certificate problems are already reported elsewhere.
+            // Not all certificates are fine, so this check cannot report success. List only the certificates that are
+            // still being ordered; listing the others would duplicate problems that the operator is already shown.
             return certificates.stream()
                     .filter(CertificateStatus::isBeingOrdered)
                     .flatMap(certificate -> certificate.problem().stream())

@@ -30,7 +30,10 @@ public final class Doctor {
     static final String ALERTS = "alerts";
     static final String REQUESTS = "requests";
 
-    /** Maximum number of known problems to list. The rest are only counted. */
+    /**
+     * The report starts with the problems that the process had detected before the checks ran. At most this many are
+     * listed, and the rest are only counted.
+     */
     private static final int MAX_KNOWN = 100;
 
     /** Maximum number of findings to list per check. The rest are only counted. */
@@ -58,10 +61,11 @@ public final class Doctor {
     }
 
     /**
-     * Creates a doctor that lists known problems before the results of its checks. If an area such as "ports" has a
-     * known problem, that area is never also reported as "ok".
+     * Creates a doctor whose report starts with the problems that the process has already detected, followed by the
+     * results of the checks. If such a problem concerns an area such as "ports", a check's "ok" for that area is
+     * omitted.
      *
-     * @param known supplies the problems from the process's status
+     * @param known supplies the problems already detected
      * @param checks creates the checks anew for each run, to save memory between runs
      */
     Doctor(Callable<List<Problem>> known, Supplier<List<Check>> checks, Duration limit) {

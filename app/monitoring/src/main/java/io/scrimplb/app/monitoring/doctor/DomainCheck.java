@@ -32,7 +32,10 @@ final class DomainCheck {
     private static final int MAX_DOMAINS = 200;
 
     private static final int THREADS = 16;
-    /** The timeout for all lookups together. The system resolver would wait 10 s for an unresponsive name server. */
+    /**
+     * The time limit for all DNS lookups together. Without it, an unresponsive name server would hold up each lookup
+     * for the system resolver's timeout of 10 s.
+     */
     private static final int SECONDS = 5;
     /** Maximum number of domains listed in one message. */
     private static final int MAX_LISTED = 5;
@@ -91,9 +94,9 @@ final class DomainCheck {
                         .filter(address -> !own.contains(address))
                         .findFirst()
                         .orElseThrow();
-                // The domain resolves to an address that we do not recognize. It might belong to our NAT gateway. We
-                // can rule that out if the address is private, or if we have a different public address of the same IP
-                // version.
+                // The domain resolves to an address that is not ours. Either the DNS record is wrong, or this is the
+                // public address of a NAT gateway in front of us. Assume that the record is wrong if the address is
+                // private, or if we need no NAT because we have a public address of that IP version.
                 boolean known = PrivateAddresses.isPrivate(other)
                         || own.stream().anyMatch(ours -> !PrivateAddresses.isPrivate(ours) && sameFamily(ours, other));
                 (known ? foreign : translated).add(domain + " (" + other.getHostAddress() + ")");

@@ -96,7 +96,8 @@ final class EndpointCheck {
         applications.forEach(application -> evaluate(application, results, reported, findings));
         long healthy = count(applications, results, EnumSet.of(Result.LISTENING));
         if (healthy > 0) {
-            // Applications that were deliberately taken out of service are not counted.
+            // Count the applications that should be up: those with a test result, plus those with no endpoints at all.
+            // Endpoints that were deliberately taken out of service have no result, so they do not add to the total.
             long all = count(applications, results, EnumSet.allOf(Result.class))
                     + applications.stream()
                             .filter(application -> application.endpoints().isEmpty())
@@ -113,8 +114,9 @@ final class EndpointCheck {
     }
 
     /**
-     * Returns the result of the endpoint's connection test, or null if there was no test. The test cannot see through a
-     * tunnel. A tunneled endpoint counts as {@code REFUSED} if the proxy has ejected the endpoint.
+     * Returns the result of the endpoint's connection test, or null if there was no test. For an endpoint behind a
+     * tunnel, the test does not reach the application itself. Such an endpoint is therefore reported as {@code REFUSED}
+     * if the proxy has ejected it after failures, whatever the test found.
      */
     private static @Nullable Result result(EndpointStatus endpoint, Map<String, Result> results) {
         Result found = results.get(endpoint.address());

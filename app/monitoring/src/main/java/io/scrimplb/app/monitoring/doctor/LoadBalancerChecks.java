@@ -158,8 +158,8 @@ public record LoadBalancerChecks(
                 .filter(member -> member.role() == Role.LOAD_BALANCER)
                 .forEach(member -> own.add(member.address().getAddress()));
         try {
-            // Count the seed addresses as our own too, because the seed list may contain the load balancers' public
-            // addresses.
+            // A domain is also set up correctly if it points to a seed address. The seed list may contain the load
+            // balancers' public addresses, which need not appear on any network interface.
             for (Seed seed : seeds.provider().seeds()) {
                 InetSocketAddress address = new InetSocketAddress(seed.address(), seed.port());
                 if (!address.isUnresolved()) {

@@ -108,7 +108,8 @@ public final class PeerProbe implements Feature {
 
     @Override
     public void open(FeatureContext context) {
-        // Receive on the calling thread, so that the arrival time is recorded accurately.
+        // Record the arrival time on the thread that delivers the message. Any time spent in the worker's queue would
+        // otherwise distort the measured clock skew.
         peers.answerLater(question, Runnable::run, (from, request) -> {
             long receivedAt = clock.millis();
             return worker.submit(() -> respond(from, request, receivedAt));
@@ -147,15 +148,16 @@ public final class PeerProbe implements Feature {
                         port -> port > 0,
                         Collectors.mapping(port -> new InetSocketAddress(host, Math.abs(port)), Collectors.toList())));
         List<InetSocketAddress> wanted = byTcp.getOrDefault(true, List.of());
-        // Probe QUIC and TCP in parallel. If a firewall drops the packets, probing them in turn would take two full
-        // timeouts.
+        // Probe the QUIC ports on another thread while this one probes the TCP ports. If a firewall drops both kinds of
+        // packet, we then wait for one timeout instead of two.
         var byQuic = Worker.callOnce("check-quic", () -> QuicProbe.ask(byTcp.getOrDefault(false, List.of()), CONNECT));
         SortedMap<Integer, Result> results = new TreeMap<>();
         Prober.probeAll(wanted, CONNECT).forEach((address, result) -> results.put(address.getPort(), result));
         try {
             byQuic.get().forEach((address, result) -> results.put(quic(address.getPort()), result));
         } catch (ExecutionException tooManyOpenFiles) {
-            // Leave these ports without a result, which the requester reports as unknown.
+            // The QUIC probe could not run. Omit its ports from the response, so that the requester shows their state
+            // as unknown.
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

@@ -74,8 +74,8 @@ public final class LoadBalancerMetrics {
     }
 
     /**
-     * Registers a gauge for the time until each certificate expires. ACME certificates share one series, because their
-     * host names change as applications come and go.
+     * Registers a gauge for the time until certificates expire. ACME certificates come and go with the applications, so
+     * they share a single series, which shows the earliest expiry. Other certificates are labeled by name.
      */
     public static void certificates(Metrics metrics, Supplier<List<CertificateStatus>> source) {
         metrics.gauges(CERTIFICATE_EXPIRY, "certificate", () -> secondsLeft(source.get()));

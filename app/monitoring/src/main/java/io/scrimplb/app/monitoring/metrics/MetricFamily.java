@@ -37,7 +37,7 @@ final class MetricFamily {
         add((double) value, labels);
     }
 
-    /** Adds a count and a sum of observations to a summary. */
+    /** Adds {@code count} observations with a total duration of {@code sumNanos} to a Prometheus summary. */
     void add(long count, long sumNanos, String... labels) {
         double[] cell = series.computeIfAbsent(List.of(labels), key -> new double[2]);
         cell[0] += count;

@@ -5,11 +5,12 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Keeps overflow counters from decreasing. Not thread-safe.
+ * Keeps the counters labelled "other" from decreasing. Not thread-safe.
  *
- * <p>When there are too many applications or endpoints, the excess is summed under the label "other". Removing an
- * application could lower this sum, which Prometheus would mistake for a counter reset. So this class accumulates only
- * the increases between scrapes. An increase may be lost if it coincides with a removal.
+ * <p>Only a limited number of applications and endpoints get their own series, and the rest are summed under "other".
+ * That sum drops when one of them is removed, which Prometheus would mistake for a counter reset. This class instead
+ * reports a total that grows whenever the sum has grown since the previous scrape. The total can be slightly low,
+ * because a drop hides growth in the same interval.
  */
 final class OverflowTotals {
     private record Key(String metric, List<String> labels) {}

@@ -104,7 +104,8 @@ final class ApplicationAccess {
                 || listeners.stream()
                         .anyMatch(listener -> listener.name().equals(name)
                                 && listener.protocol().equals("https"));
-        // Format a TLS passthrough route as an HTTPS URL too, because the link is meant for a browser.
+        // The link is meant for a browser, so format every route as an HTTP route. A TLS passthrough route thus becomes
+        // an https:// URL.
         String path = route.path().equals("/") ? "" : route.path();
         return Optional.of(new Route(Route.Kind.HTTP, route.port(), route.host(), path).url(secure));
     }

@@ -42,8 +42,8 @@ public record ApplicationEntry(
     /**
      * An endpoint of the application. Most fields are documented in {@link EndpointStatus}.
      *
-     * @param loadBalancers if the load balancers disagree about the endpoint's state, the names of those that report
-     *     the state shown; otherwise empty
+     * @param loadBalancers the names of the load balancers that see the endpoint in the state given by {@code
+     *     condition}; empty if they all agree on the state
      */
     public record Endpoint(
             String address,
@@ -117,12 +117,18 @@ public record ApplicationEntry(
             return state.equals(EndpointFact.HELD.label()) || state.equals(EndpointFact.SLEEPING.label());
         }
 
-        /** Returns whether clients get responses from the endpoint, either immediately or after a wait. */
+        /**
+         * Returns whether the endpoint can serve clients. This includes an endpoint that is asleep or is restarting
+         * during a deploy, because requests wait for it instead of failing.
+         */
         public boolean serves() {
             return isFit() || isHeld();
         }
 
-        /** Returns whether the endpoint is out of service for any reason other than a pending rollout. */
+        /**
+         * Returns whether the endpoint cannot serve clients. An endpoint that is unused only because its version is on
+         * standby does not count.
+         */
         public boolean isTroubled() {
             return !serves() && !state.equals(EndpointFact.WAITING.label());
         }

@@ -70,8 +70,8 @@ final class ApplicationMerge {
     private static List<Endpoint> mergeEndpoints(List<Reported<ApplicationEntry>> reports) {
         Map<String, List<Reported<Endpoint>>> byIdentity = new LinkedHashMap<>();
         for (Reported<ApplicationEntry> report : reports) {
-            // Two different endpoints in one report can have the same identity. Number them so that they are not
-            // merged.
+            // Endpoints are matched across reports by identity(), which is not always unique within a report. Number
+            // any duplicates, so that two endpoints from the same report are never merged.
             Map<String, Integer> occurrences = new HashMap<>();
             for (Endpoint endpoint : report.entry.endpoints()) {
                 String identity = identity(endpoint);
@@ -85,8 +85,9 @@ final class ApplicationMerge {
     }
 
     /**
-     * Returns a key that identifies an endpoint on all load balancers. The full address is not suitable, because each
-     * load balancer may reach the same port differently: on loopback, directly or through a tunnel.
+     * Returns a key that identifies an endpoint on all load balancers. For an endpoint on a member's machine, the key
+     * includes the port but not the IP address. That address depends on whether a load balancer connects over loopback,
+     * directly or through a tunnel.
      */
     private static String identity(Endpoint endpoint) {
         String address = endpoint.address();

@@ -89,8 +89,8 @@ record ClockSkew(long aheadSeconds) {
     }
 
     /**
-     * Converts an ISO timestamp to the peer's clock. Its fractional digits are copied unchanged, because timestamps are
-     * later sorted as strings.
+     * Shifts an ISO timestamp by whole seconds to match the peer's clock. The fraction of a second is copied as text.
+     * Reformatting it could change the number of digits, and timestamps would then no longer sort correctly as strings.
      */
     private String translate(String time) {
         try {

@@ -34,8 +34,8 @@ final class ClockSkewTracker {
     }
 
     /**
-     * Returns the clock skew if there is a new value to log. A value must first stay stable for the {@code LASTS_NANOS}
-     * period, and is returned only once.
+     * Returns the clock skew if it differs from the value last returned and has been steady for {@code LASTS_NANOS}.
+     * The caller should log it.
      */
     synchronized Optional<ClockSkew> changeToLog(long nanos) {
         if (difference.equals(logged) || nanos - sinceNanos < LASTS_NANOS) {

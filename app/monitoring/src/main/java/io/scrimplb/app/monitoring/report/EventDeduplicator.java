@@ -13,8 +13,8 @@ import java.util.TreeSet;
 /**
  * Prevents an event from being streamed to the same client twice. Not thread-safe.
  *
- * <p>An event cannot be identified by its exact timestamp. The timestamp changes if another load balancer reports
- * having seen the event earlier.
+ * <p>Several load balancers may report the same event, and the earliest of their timestamps is used. An event that was
+ * already sent can therefore reappear with a slightly earlier timestamp. This class treats that as a duplicate too.
  */
 final class EventDeduplicator {
     private final Map<String, TreeSet<Instant>> times = new HashMap<>();

@@ -18,7 +18,10 @@ public final class EventFeed implements Feature {
 
     private static final Duration INTERVAL = Duration.ofSeconds(1);
 
-    /** How far back each poll looks. Events can arrive late if a load balancer was unresponsive or has a slow clock. */
+    /**
+     * Each poll also fetches events up to this old, so that none are missed. An event may already be old when we first
+     * see it, if its load balancer was unresponsive or has a slow clock.
+     */
     private static final Duration LATE = Duration.ofMinutes(1);
 
     /**

@@ -33,7 +33,10 @@ public final class EventLog {
      */
     static final int CAPACITY = 1_000;
 
-    /** If the newest event is more than a minute in the future, we assume that the clock was set back. */
+    /**
+     * The threshold for detecting that the system clock was set back. That is assumed when the clock is more than this
+     * far behind the timestamp of the last logged event.
+     */
     private static final Duration JUMP = Duration.ofMinutes(1);
 
     /** The earliest believable date. Anything earlier means that the system clock is not set yet. */
@@ -41,11 +44,10 @@ public final class EventLog {
 
     private record Entry(Instant time, ClusterEvent event) {
         /**
-         * Returns the group in which this event is counted. When the log is full, an event is evicted from the largest
-         * group.
+         * Returns this event's eviction group. A full log evicts from the largest group.
          *
-         * <p>Events are grouped by kind. However, all tenant events share one group, so that they cannot crowd out the
-         * operator's events. Tenant applications are recognized by the at sign in their names.
+         * <p>The operator's events form one group per kind. Events caused by tenants or their applications all go into
+         * the single group {@code "@"}, so that a flood of them evicts other tenant events rather than the operator's.
          */
         String group() {
             return event.byTenant()

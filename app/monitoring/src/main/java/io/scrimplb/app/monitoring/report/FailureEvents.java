@@ -24,14 +24,15 @@ public final class FailureEvents {
     static final String RECOVERED = "requests-recovered";
 
     /**
-     * Events of these kinds count as duplicates even if their messages differ. For the same outage, one load balancer
-     * may report that 12 % of requests are failing, and another 15 %.
+     * The event kinds whose message is ignored when detecting duplicates. Load balancers describe the same outage
+     * differently: one may report that 12 % of requests are failing, and another 15 %.
      */
     static final Set<String> KINDS = Set.of(FAILING, RECOVERED);
 
     /**
-     * Number of consecutive bad samples needed to report an application as failing. Three would be too few, because
-     * samples overlap and one brief error burst can affect three.
+     * Number of consecutive samples with a high error rate needed to report an application as failing. Samples cover
+     * overlapping periods, so one brief burst of errors can show up in three of them. Requiring four ignores such a
+     * burst.
      */
     static final int SAMPLES_TO_BEGIN = 4;
 
@@ -131,8 +132,8 @@ public final class FailureEvents {
         return responses.entrySet().stream()
                 .max(Map.Entry.<String, Long>comparingByValue().thenComparing(Map.Entry.comparingByKey()))
                 .map(Map.Entry::getKey)
-                // There may be no sampled request to take a status code from, as with raw TCP. Fall back to the most
-                // frequent error cause.
+                // No failed request was sampled recently, for example because the application uses raw TCP. Report the
+                // most frequent cause in the error counters instead.
                 .or(() -> sample.errors(application).entrySet().stream()
                         .filter(cause -> !cause.getKey().isByClient())
                         .max(Map.Entry.comparingByValue())

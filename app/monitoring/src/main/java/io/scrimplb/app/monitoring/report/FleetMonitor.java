@@ -136,8 +136,8 @@ public final class FleetMonitor implements Feature {
         last = now;
         pollNanos = System.nanoTime() - start;
         if (first) {
-            // After a restart, the time until the first uptime update counts as downtime. Update now instead of waiting
-            // for the next sample.
+            // The downtime recorded for a restart lasts until observe() is first called. Call it now, because waiting
+            // for the next periodic sample would overstate the downtime.
             observe();
         }
     }

@@ -21,11 +21,14 @@ public enum FleetPart {
     /** The traffic history. The argument is a {@link HistoryQuery}. */
     HISTORY,
     /**
-     * The total traffic, followed by the selected applications and their usage. The argument is an {@link
-     * OverviewQuery}.
+     * The total traffic, followed by the usage of individual applications. A query for this part takes an {@link
+     * OverviewQuery}, which selects the applications.
      */
     OVERVIEW,
-    /** Daily usage. The argument is an application name, or empty for all traffic. */
+    /**
+     * Traffic and availability per day. A query for this part takes an application name as its argument, or an empty
+     * string for all traffic.
+     */
     USAGE,
     /** The load of the load balancer's machine, and the number of requests in flight to each member. */
     MACHINES;

@@ -113,8 +113,8 @@ public final class FleetView implements Feature {
 
     @Override
     public void open(FeatureContext context) {
-        // Compare the sender's clock with ours as soon as a request arrives. Time spent in the worker's queue would
-        // otherwise look like clock skew.
+        // Call answer() directly instead of queuing it. It estimates clock skew by comparing the request's timestamp
+        // with our clock, so any time spent in a queue would be mistaken for skew.
         peers.answerLater(FleetRequest.QUESTION, Runnable::run, this::answer);
     }
 

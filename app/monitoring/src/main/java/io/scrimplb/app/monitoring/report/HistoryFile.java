@@ -31,7 +31,8 @@ final class HistoryFile {
     private static final int BYTES_PER_SECOND = 2_000;
 
     /**
-     * The maximum interval between writes. For large files, this limit takes precedence over {@code BYTES_PER_SECOND}.
+     * The maximum interval between writes. The interval grows with the file's size, to keep disk writes within {@code
+     * BYTES_PER_SECOND}, but stops growing at this value even if that rate is then exceeded.
      */
     private static final Duration LONGEST_PAUSE = Duration.ofMinutes(15);
 

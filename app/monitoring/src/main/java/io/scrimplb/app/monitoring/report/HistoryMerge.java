@@ -13,8 +13,8 @@ import java.util.Map;
 /** Sums the time series of several load balancers. Stateless. */
 final class HistoryMerge {
     /**
-     * A merged chart ends at the latest point that all load balancers have recorded. However, the chart does not wait
-     * for a load balancer that is more than two points behind.
+     * The maximum number of time steps that are cut from the end of a merged chart because some load balancer has no
+     * data for them yet. A load balancer that lags further behind does not shorten the chart.
      */
     private static final int LATE_STEPS = 2;
 
@@ -23,8 +23,8 @@ final class HistoryMerge {
     private static final String[] PERCENTILE_FIELDS = {"p50-seconds", "p95-seconds", "p99-seconds"};
 
     /**
-     * When the latencies of several load balancers are merged, each is weighted by its request rate. This minimum
-     * weight ensures that a load balancer with very few requests still counts.
+     * The minimum weight of a load balancer's latencies when they are merged with those of the others. The weight is
+     * normally its request rate. The minimum keeps the latencies from being lost if that rate is close to zero.
      */
     private static final double MIN_WEIGHT = 0.001;
 
@@ -58,8 +58,9 @@ final class HistoryMerge {
     }
 
     /**
-     * Returns the latest time step that all load balancers have reached. The merged chart ends there. A load balancer
-     * is ignored if it lags by more than {@code LATE_STEPS}.
+     * Returns the time step at which the merged chart ends. Some load balancers have more recent data than others, so
+     * the chart ends where the first of them runs out of data. Load balancers that are more than {@code LATE_STEPS}
+     * behind the newest data are not considered.
      */
     private static int last(List<JsonNode> parts) {
         int newest = parts.stream().mapToInt(HistoryMerge::last).max().orElse(0);

@@ -7,8 +7,8 @@ import java.util.Optional;
 /** Learns an application's typical latency in order to detect slow requests. Not thread-safe. */
 final class LatencyBaseline {
     /**
-     * The half-life of the baseline, as a number of samples. It equals 15 minutes, so a brief slowdown barely changes
-     * the baseline.
+     * The number of samples after which a measurement has lost half its weight in the baseline. That many samples take
+     * 15 minutes, so a brief slowdown barely changes the baseline.
      */
     private static final int HALF_LIFE = HistorySpan.POINTS;
 
@@ -21,8 +21,8 @@ final class LatencyBaseline {
     private static final double HALF = 0.5;
 
     /**
-     * Minimum number of measurements for a reliable baseline. About 100 requests are enough, because overlapping
-     * sampling windows count each request about ten times.
+     * Minimum number of measurements for a reliable baseline. Sampling windows overlap, so each request yields about
+     * ten measurements, and the minimum is reached after about 100 requests.
      */
     private static final int ENOUGH = 1_000;
 
@@ -62,8 +62,8 @@ final class LatencyBaseline {
     /**
      * Returns a short message if the current median latency is far above the usual median.
      *
-     * <p>We compare medians because the baseline keeps learning during a slowdown. Its 95th percentile would rise
-     * within minutes and hide the problem.
+     * <p>The baseline keeps learning during a slowdown, so slow requests gradually become "usual". The median is used
+     * because it resists this much longer than the 95th percentile, which would rise within minutes.
      */
     Optional<String> slowness() {
         double now = last.percentile(HALF);

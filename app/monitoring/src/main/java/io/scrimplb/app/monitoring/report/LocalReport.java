@@ -131,8 +131,8 @@ public final class LocalReport {
     }
 
     /**
-     * Returns the status for callers that poll, such as the console and alerts. With many applications, it may be a few
-     * seconds old.
+     * Returns the status for callers that poll, such as the console and alerts. If there are many applications,
+     * computing the status is expensive, so a cached one up to a few seconds old may be returned.
      */
     public Status recentStatus() {
         Taken taken = last;
@@ -301,7 +301,8 @@ public final class LocalReport {
     /**
      * Converts a sampled request to its API form.
      *
-     * @param log the query, if the entry is for {@code /api/v1/log}; otherwise null. A query enables extra fields
+     * @param log the {@code /api/v1/log} query being answered, or null for other API calls. If not null, the entry also
+     *     includes its position in the log and, if the query asks for it, the client's address
      */
     private static RequestEntry entry(
             SampledRequest request, Map<String, EndpointStatus> endpoints, @Nullable LogQuery log) {

@@ -62,8 +62,9 @@ final class StatusChanges {
     }
 
     /**
-     * Flags events that concern tenants' backends. The event log limits flagged events, so that tenants cannot flood
-     * it. Backends with unknown permissions count as tenants.
+     * Marks each event about a tenant's backend as caused by a tenant. The event log limits the number of such events,
+     * so that tenants cannot flood it. A backend is assumed to be a tenant's unless it is known to have operator
+     * rights.
      */
     private void markTenants() {
         if (events.isEmpty()) {
@@ -275,8 +276,9 @@ final class StatusChanges {
     }
 
     /**
-     * Adds an event about a problem. A subject that is named after a tenant's application or a lease is attributed to a
-     * tenant. The certificates of a load balancer have a name of the same form, but belong to the operator.
+     * Adds an event about a problem, and marks it as caused by a tenant if the problem concerns a tenant's application
+     * or a lease. These are recognized by their qualified names, such as {@code blog@example.com}. A load balancer's
+     * name can have the same form, so problems with a load balancer's certificates are explicitly excluded.
      */
     private void addProblemEvent(Problem problem, ClusterEvent event) {
         Subject subject = problem.subject();
@@ -294,8 +296,8 @@ final class StatusChanges {
     }
 
     /**
-     * Returns whether this problem is reported by a specific event, and so needs no generic problem event. For example,
-     * failing endpoints have their own events, but a rejected application does not.
+     * Returns whether the event log has a dedicated event for this kind of problem, as it does for an application going
+     * down. Other problems are logged with the generic {@code problem-began} and {@code problem-ended} events.
      */
     private static boolean hasOwnEvent(Problem problem) {
         return switch (problem.state()) {

@@ -23,11 +23,12 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Keeps 30 days of this load balancer's traffic history, in total and per application. The counters are sampled every 4
+ * Keeps 30 days of this load balancer's traffic history, overall and per application. The counters are sampled every 4
  * seconds. Thread-safe.
  *
- * <p>Every application has totals in the {@link UsageLedger}. Only a few hundred applications have charts, which need
- * more memory. Charts are allocated on an application's first request.
+ * <p>The history has two forms. The {@link UsageLedger} holds totals for every application. Charts show traffic over
+ * time and need more memory, so they are limited to a few hundred applications. An application gets its charts when it
+ * first has traffic, if there is room.
  */
 public final class TrafficHistory {
     static final String REQUESTS = "requests-per-second";
@@ -60,8 +61,8 @@ public final class TrafficHistory {
     private static final int EXPIRED_SAMPLES = HistorySpan.POINTS * HistorySpan.MONTH.stepSeconds() / STEP_SECONDS;
 
     /**
-     * How many missing chart points may be filled in. Points go missing when a sample is late. The late sample's
-     * traffic is then spread evenly over the elapsed time.
+     * A late sample would leave a gap in the charts, so its traffic is spread evenly over the points that it missed. At
+     * most this many points are filled in that way.
      */
     private static final int MAX_MISSED = 2;
 
@@ -74,8 +75,10 @@ public final class TrafficHistory {
         private int idleSamples;
 
         /**
-         * @param steps the number of sampling intervals over which to spread the traffic; more than 1 if the sample was
-         *     taken late
+         * Adds a traffic sample to the charts.
+         *
+         * @param steps the number of sampling intervals that the sample covers, normally 1. A late sample covers
+         *     several, and its traffic is spread evenly over them
          */
         void add(long epochSecond, int steps, Usage served, TrafficStats figures) {
             double seconds = steps * STEP_SECONDS;
@@ -104,8 +107,8 @@ public final class TrafficHistory {
     private final Map<String, History> applications = new HashMap<>();
 
     /**
-     * The traffic to add to the charts with the next sample, by application. The {@code UsageLedger} has already
-     * counted this traffic.
+     * Each application's traffic that has been recorded in the {@code UsageLedger} but not yet in the charts. The next
+     * sample adds it to the charts.
      */
     private final Map<String, Usage> uncharted = new HashMap<>();
 
@@ -224,11 +227,11 @@ public final class TrafficHistory {
     }
 
     /**
-     * Creates charts for newly active applications. If there are too many charts, the charts of idle applications may
-     * be evicted.
+     * Creates charts for newly active applications. Once the limit is reached, this requires evicting the charts of
+     * another application, normally an idle one.
      *
-     * <p>The operator has priority. Even a busy tenant may lose its charts to the operator, but the operator never
-     * loses charts to a tenant.
+     * <p>The operator's applications take priority over those of tenants. They can displace even a busy tenant
+     * application, and are never displaced by one.
      */
     private void admit() {
         applications.values().removeIf(history -> history.idleSamples > EXPIRED_SAMPLES);

@@ -117,7 +117,8 @@ final class TrafficSeries {
         for (short taken : samples) {
             out.writeShort(taken);
         }
-        // Subtract the slot index from each step number. Most of the results are equal, so they compress well.
+        // Consecutive slots usually hold consecutive step numbers. Writing each number minus its slot index therefore
+        // gives runs of equal values, which compress well.
         for (int slot = 0; slot < steps.length; slot++) {
             out.writeInt(steps[slot] == NONE ? NONE : steps[slot] - slot);
         }
@@ -141,8 +142,8 @@ final class TrafficSeries {
             means[i] = in.readFloat();
         }
         in.readFully(sketches);
-        // Rebuild the newest point's latency histogram from the saved percentiles. We need about 10 samples per
-        // request, and addTo() generates 1,000 samples per unit of weight. So the weight is requests / 100.
+        // The newest point's latency histogram was saved only as percentiles, so rebuild it from those. addTo() adds
+        // 1,000 counts per unit of its last argument, so passing requests / 100 gives about 10 counts per request.
         double requests = (double) means[slot(current) * FIELDS.size()]
                 * samples[slot(current)]
                 * HistorySpan.QUARTER.stepSeconds();

@@ -7,8 +7,8 @@ import io.scrimplb.proxy.telemetry.ApplicationCounters;
  * Exact traffic counts and availability of an application over a period.
  *
  * @param upSeconds the time with at least one usable endpoint
- * @param downSeconds the time without a usable endpoint. If there is only one load balancer, its own downtime is
- *     included
+ * @param downSeconds the time without a usable endpoint. In a cluster with a single load balancer, the application also
+ *     counts as down while that load balancer is not running
  */
 record Usage(long requests, long errors, long bytesIn, long bytesOut, long upSeconds, long downSeconds) {
     static final Usage NONE = new Usage(0, 0, 0, 0, 0, 0);
@@ -57,8 +57,8 @@ record Usage(long requests, long errors, long bytesIn, long bytesOut, long upSec
     }
 
     /**
-     * Combines this with another load balancer's figures for the same period. Traffic is summed. For uptime, the
-     * greater value is used, because an application is available as long as any load balancer can serve it.
+     * Combines these figures with another load balancer's for the same period. Traffic is summed. The application is up
+     * whenever any load balancer can serve it, so its uptime is estimated as the greater of the two uptimes.
      */
     Usage beside(Usage other) {
         long up = Math.max(upSeconds, other.upSeconds);

@@ -38,8 +38,8 @@ final class UsageLedger {
     static final int MAX_ACCOUNTS = 20_000;
 
     /**
-     * The ledger tracks at most one application per 20 kB of heap. This is ample, because serving an application takes
-     * more memory than that.
+     * The heap size divided by this value limits how many applications the ledger tracks. Serving an application takes
+     * more heap than this, so the ledger has room for as many as the process can serve.
      */
     private static final int HEAP_BYTES_PER_ACCOUNT = 20_000;
 
@@ -61,8 +61,8 @@ final class UsageLedger {
     private static final String UNKNOWN_TENANT = "?";
 
     /**
-     * Endpoint states that do not count as downtime. An endpoint in these states still receives requests when no better
-     * endpoint is available.
+     * States that make an endpoint a last resort: it receives requests only if no better endpoint is available. Since
+     * it can still serve them, its application counts as up.
      */
     private static final Set<EndpointFact> DOUBTS =
             Set.of(EndpointFact.UNCHECKED, EndpointFact.SUSPECTED, EndpointFact.LEAVING);
@@ -97,7 +97,10 @@ final class UsageLedger {
     private final UsageSeries unpacked = new UsageSeries();
     private Map<String, Account> accounts = new HashMap<>();
 
-    /** The time under which the pending usage ({@code Account.open}) will be recorded, in epoch milliseconds. */
+    /**
+     * The timestamp of the usage collected in {@code Account.open}, in epoch milliseconds. It determines the interval
+     * of the history to which that usage will be added.
+     */
     private long openMillis;
 
     /** When uptime and downtime were last updated, in milliseconds since the epoch; 0 for never. */
@@ -112,8 +115,9 @@ final class UsageLedger {
     private boolean alone;
 
     /**
-     * The start of the last restart's downtime, in epoch milliseconds. Kept so that the downtime can be corrected after
-     * a clock adjustment.
+     * The start of the downtime that was recorded for this load balancer's last restart, in epoch milliseconds. If the
+     * system clock turns out to have been fast at startup, too much downtime was recorded, and this value is needed to
+     * correct it.
      */
     private long outageFrom;
 
@@ -192,8 +196,9 @@ final class UsageLedger {
         for (Account account : accounts.values()) {
             if (account != total && !present.contains(account)) {
                 account.absentSeconds += seconds;
-                // The application has disappeared. If it was already down, keep counting downtime. If it was up, assume
-                // a deliberate removal and stop measuring availability.
+                // The application is missing from the current status. If it was down when last seen, assume that the
+                // outage continues. If it was up, assume that it was removed on purpose, and count neither uptime nor
+                // downtime.
                 account.state = account.state == State.DOWN ? State.DOWN : State.UNCOUNTED;
             }
             if (account.state != State.UNCOUNTED) {
@@ -340,8 +345,9 @@ final class UsageLedger {
     }
 
     /**
-     * Writes the usage records until the file is full. The daily figures of all applications are written before any
-     * finer-grained figures, and the most important applications come first.
+     * Writes as many usage records as fit within the file's size limit. So that only the least valuable are left out,
+     * the daily figures of all applications come first, followed by the finer-grained figures. Within each group,
+     * applications are ordered by importance.
      */
     synchronized void write(HistoryFile.Output out) throws IOException {
         accounts.values().forEach(this::settle);

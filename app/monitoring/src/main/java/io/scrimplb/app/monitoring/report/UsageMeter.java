@@ -11,8 +11,8 @@ import java.util.Set;
 /** Computes each application's usage since the previous reading of the traffic counters. Not thread-safe. */
 final class UsageMeter {
     /**
-     * How long a removed application's counters are kept after their last change. The unit is readings, and the value
-     * equals one hour. The counters are kept because the application may still have open connections.
+     * A removed application may still have traffic on open connections, so its counters continue to be read until they
+     * have stayed unchanged for this many readings (one hour).
      */
     private static final int LINGER_READINGS = 900;
 

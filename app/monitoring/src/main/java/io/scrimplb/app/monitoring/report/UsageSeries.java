@@ -15,14 +15,14 @@ final class UsageSeries {
     static final byte[] EMPTY = {};
 
     /**
-     * Maximum number of stored time steps. This is about twice what a history needs, which leaves room for steps
-     * recorded while the system clock was wrong.
+     * The capacity of this buffer in time steps, which is about twice the normal length of a history. A history can
+     * grow beyond its normal length if a wrong system clock causes usage to be recorded under extra steps.
      */
     private static final int MAX_STEPS = 64;
 
     /**
-     * Extra capacity, in time steps. If the system clock is briefly wrong, the misdated steps fit in without evicting
-     * valid history.
+     * How many time steps a history may hold beyond its requested length. If the system clock is briefly wrong, usage
+     * is recorded under additional steps with the wrong time. Without spare room, these would push out valid steps.
      */
     private static final int SPARE_STEPS = 2;
 
@@ -129,8 +129,9 @@ final class UsageSeries {
     }
 
     /**
-     * Adds usage to the current time step, and evicts up to two old steps when a new step begins. Evicting slowly keeps
-     * a wrong system clock from erasing the whole history.
+     * Adds usage to the current time step. If the step is new and the history is full, up to two old steps are evicted.
+     * Steps are never evicted just because of their age, since a jump of the system clock would then erase the whole
+     * history.
      *
      * @param length the number of steps to retain
      */

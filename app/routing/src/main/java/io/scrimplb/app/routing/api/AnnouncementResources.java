@@ -211,8 +211,8 @@ public final class AnnouncementResources {
                 .forEach(problems::add);
         List<String> urls =
                 routes.stream().filter(ServedRoute::open).map(ServedRoute::url).toList();
-        // Decide whether to report the endpoint as responding. TCP requires a passed health check. UDP ports are never
-        // checked, so they are assumed to respond.
+        // A TCP endpoint is reported as responding only after it has passed a check. UDP endpoints are never checked,
+        // so for them it is enough that no failure has been recorded.
         boolean answers = lease.failure().isEmpty()
                 && (lease.answered().isPresent()
                         || !lease.application().protocol().usesTcp());

@@ -247,8 +247,8 @@ public final class EffectiveConfigResources {
     }
 
     /**
-     * Returns a machine's display name. The name is shortened if the machine belongs to the operator. Names chosen by
-     * tenants are untrusted and are shown in full.
+     * Returns a machine's display name: a short form of the host name for the operator's machines, and the full host
+     * name for tenants' machines.
      */
     private static String machineName(MemberStatus member) {
         return isOperator(member) ? ClusterIdentity.displayName(member.host()) : member.host();

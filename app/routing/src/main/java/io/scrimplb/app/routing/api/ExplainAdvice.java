@@ -67,8 +67,8 @@ final class ExplainAdvice {
     }
 
     /**
-     * Returns whether the name occurs as a whole word in the problem's subject or arguments. The values are split into
-     * words because an argument may be a list or a route.
+     * Returns whether the problem or one of its causes mentions {@code name} as a whole word, either in its subject or
+     * in a value inserted into its message.
      */
     private static boolean mentions(Problem problem, String name) {
         return Stream.concat(Stream.of(problem.subject().name()), problem.arguments().values().stream())
@@ -100,7 +100,8 @@ final class ExplainAdvice {
         } catch (UnknownHostException e) {
             return true;
         } catch (IOException e) {
-            // A failure such as a timeout does not prove that the host name is unknown.
+            // The lookup itself failed, for example by timing out. The host may well have an address, so do not report
+            // it as having none.
             return false;
         }
     }

@@ -62,7 +62,7 @@ public record ExplainReport(boolean served, List<Request> requests, List<String>
         }
     }
 
-    /** @param status the HTTP status with which the load balancer responds, or 0 */
+    /** @param status the HTTP status if the load balancer generates the response itself; otherwise 0 */
     public record Result(
             Fate.Kind kind,
             @JsonInclude(Include.NON_DEFAULT) int status,

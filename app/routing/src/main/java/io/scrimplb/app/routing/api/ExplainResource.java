@@ -19,7 +19,10 @@ import java.util.function.UnaryOperator;
 
 /** Implements {@code /api/v1/explain}, which reports how a request would be handled and why. Thread-safe. */
 public final class ExplainResource {
-    /** Maximum number of redirects to follow. One redirect to HTTPS is normal, but a longer chain would be a loop. */
+    /**
+     * Maximum number of redirects to follow when explaining a request. This covers the usual redirect to HTTPS plus one
+     * more, and keeps us from following a loop forever.
+     */
     private static final int MAX_REDIRECTS = 2;
 
     private final Function<HypotheticalRequest, Explanation> proxy;
@@ -74,8 +77,8 @@ public final class ExplainResource {
     }
 
     /**
-     * Explains a request, which can take tens of milliseconds of CPU time. Synchronized so that explanations never take
-     * more than one core away from the proxy.
+     * Works out how the proxy would handle a request. This can take tens of milliseconds of CPU time, so the method is
+     * synchronized to keep concurrent calls from occupying more than one core.
      */
     private synchronized Explanation explain(HypotheticalRequest request) {
         return proxy.apply(request);

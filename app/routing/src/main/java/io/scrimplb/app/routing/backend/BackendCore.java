@@ -176,8 +176,8 @@ public final class BackendCore {
     }
 
     /**
-     * Returns the cluster membership feature. Modules need it to schedule their own features before or after it. See
-     * {@link #starting} and {@link #leaving}.
+     * Returns the feature that joins and leaves the cluster. A module can use it as a reference point when inserting
+     * its own features into the {@link #starting} and {@link #leaving} orders.
      */
     public BackendMembership cluster() {
         return cluster;
@@ -206,8 +206,8 @@ public final class BackendCore {
     }
 
     /**
-     * Returns the data sources for the admin server. The readiness check reports only the first failure, since later
-     * failures are just consequences.
+     * Returns the data sources for the admin server. If the backend is not ready for several reasons, only the first is
+     * reported, because the others follow from it.
      */
     private AdminSources adminSources() {
         return new AdminSources(

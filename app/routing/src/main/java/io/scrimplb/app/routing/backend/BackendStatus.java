@@ -126,7 +126,10 @@ final class BackendStatus implements MembershipEvents {
         return members;
     }
 
-    /** Returns a member's rights, or null if unknown. A backend does not know the rights of other backends. */
+    /**
+     * Returns the rights of this backend or of a load balancer. Returns null for any other backend, because backends do
+     * not learn each other's rights.
+     */
     private @Nullable Claims claims(Member member, boolean self) {
         if (self) {
             return own;
@@ -135,8 +138,8 @@ final class BackendStatus implements MembershipEvents {
     }
 
     /**
-     * Returns the status of an application. It lists no endpoints, except for a placeholder that marks a stopped
-     * application.
+     * Returns the status of an application. The endpoint list is empty for a running application. For a stopped one, it
+     * holds a single placeholder that shows the stopped state.
      */
     private ApplicationStatus application(Application application, String self) {
         List<Route> routes = new ArrayList<>();
@@ -145,8 +148,8 @@ final class BackendStatus implements MembershipEvents {
         if (application.protocol().takesWholePort()) {
             routes.add(Route.wholePort(port, !application.protocol().usesTcp()));
         } else {
-            // The status should show the domains and paths exactly as announced. HTTP routes preserve both, so use that
-            // route kind even for TLS passthrough.
+            // These routes are for display only, and should show the domains and paths exactly as announced. Kind.HTTP
+            // preserves both, so use it even for a TLS passthrough application.
             domains.forEach(domain ->
                     application.paths().forEach(path -> routes.add(new Route(Route.Kind.HTTP, port, domain, path))));
         }

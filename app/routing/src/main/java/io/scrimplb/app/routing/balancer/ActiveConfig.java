@@ -55,7 +55,10 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
     private static final long RELOAD_SECONDS = 10;
 
     private final ListenDefaults listen;
-    /** The TLS settings from startup. They are kept because ACME settings cannot be reloaded. */
+    /**
+     * The TLS settings that the process started with. Their ACME part stays in effect after a configuration reload,
+     * because changing it requires a restart.
+     */
     private final TlsConfig startedTls;
 
     private final ControlLoop control;
@@ -67,16 +70,16 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
     private final Object policyLock = new Object();
 
     /**
-     * Ensures that only one proposed configuration change is validated at a time. Each validation can use megabytes of
-     * memory, and many requests may arrive at once.
+     * Held while a proposed configuration change is validated. Each validation can use megabytes of memory, so
+     * concurrent proposals are validated one after another.
      */
     private final Object candidateLock = new Object();
 
     private final ConfigurationWatch watch;
 
     /**
-     * Completes when the control loop has applied the latest policy. The result is a dummy value, because holding on to
-     * the real result would waste memory.
+     * Completes when the control loop has applied the latest policy. The Boolean has no meaning. It replaces the status
+     * that the control loop returns, so that this field does not keep that status in memory.
      */
     private volatile CompletableFuture<Boolean> policyApplied = CompletableFuture.completedFuture(true);
 
@@ -99,8 +102,9 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
     }
 
     /**
-     * @param local serves the directories and sockets of static backends
-     * @param ownAddresses addresses of this load balancer that members must not announce
+     * @param local serves the static backends that are directories or Unix sockets
+     * @param ownAddresses supplies the addresses on which this load balancer itself listens. Cluster members are not
+     *     allowed to announce these as application endpoints
      */
     ActiveConfig(
             LoadedConfig loaded,
@@ -137,7 +141,7 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
         certificateFiles.follow(ConfigMapper.files(loaded.config().loadBalancer()));
     }
 
-    /** Returns the name of the listener that is always open, or empty if this process serves no clients. */
+    /** Returns the name of the listener on the default port, or empty if this process serves no clients. */
     Optional<String> defaultListener() {
         return listen.open()
                 ? Optional.of(Integer.toString(ConfigMapper.defaultPort(tls(), listen)))
@@ -165,8 +169,9 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
 
     private RegistryPolicy policy(SharedConfig shared) {
         Set<InetSocketAddress> own = new HashSet<>(ownAddresses.get());
-        // This process uses internal ports to serve directories and sockets. A member could bypass the filters on that
-        // content by announcing an internal port as an endpoint, so forbid such announcements.
+        // Members may not announce any address in 'own' as an endpoint. Add the internal ports on which this process
+        // serves directories and sockets. Otherwise a member could point its application at such a port and expose the
+        // content without the filters that protect it.
         local.ports().forEach(port -> own.add(new InetSocketAddress(port)));
         return ConfigMapper.of(loaded.config().loadBalancer(), startedTls, listen, own, shared);
     }
@@ -269,8 +274,9 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
     }
 
     /**
-     * Returns a placeholder application for each invalid static backend. The placeholder rejects all requests. Its
-     * routes are recovered from the invalid definition as far as possible.
+     * Returns a placeholder application for each static backend whose definition is invalid. A placeholder claims
+     * whatever routes can still be read from the definition, and rejects all requests for them, so that those requests
+     * cannot reach another application.
      */
     private static List<Application> unreadableBackends(Configuration all, SharedConfig read) {
         List<Application> closed = new ArrayList<>();
@@ -313,7 +319,10 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
         }
     }
 
-    /** Validates only the changed documents, because a document's validity does not depend on other documents. */
+    /**
+     * Returns the problems of the documents that differ between the two configurations. The other documents are not
+     * checked, because changing one document cannot make another invalid.
+     */
     @Override
     public List<String> newProblems(Configuration current, Configuration candidate) {
         synchronized (candidateLock) {

@@ -259,8 +259,9 @@ public final class BalancerCore {
         this.placements = Feature.onOpen(to -> to.addListener(answers));
         this.proxyShutdown = Feature.onClose(proxy::close);
 
-        // Features receive each cluster view in this order. Keep 'tunnels' last: it passes the view on to routing, and
-        // the peer list and readiness must be updated first.
+        // Features receive each cluster view in the order in which they are opened. The peer list and readiness must be
+        // updated before routing sees a view. Routing gets its views from 'tunnels', so keep 'tunnels' last in this
+        // call.
         opening.last(stateFiles, cluster, credentials, access, config, readiness, local, tunnels);
         opening.last(
                 conditions,
@@ -290,7 +291,7 @@ public final class BalancerCore {
 
         // The order matters:
         // 1. Report "not ready", so that new clients go elsewhere.
-        // 2. Freeze the routes. All backends will seem to be gone once we leave the cluster.
+        // 2. Freeze the routes, or leaving the cluster would remove all backends from them.
         // 3. Leave the cluster, which closes the cluster port.
         // 4. Close the tunnels. With the port closed, backends cannot reconnect.
         leaving.last(readiness, Features.OTHERS, cluster, tunnels);
@@ -302,8 +303,8 @@ public final class BalancerCore {
     }
 
     /**
-     * Returns a feature that registers the common admin API resources. It also sets up problem reporting for components
-     * that do not implement {@code Feature}.
+     * Returns a feature that registers the common admin API resources. It also registers sources of problem reports,
+     * such as missing certificates, that have no {@code Feature} of their own to do so.
      */
     private Feature api(RolloutService rollouts, LeaseService leases, MissingCertificates uncovered) {
         return Feature.onOpen(to -> {
@@ -324,7 +325,7 @@ public final class BalancerCore {
 
     // ---- Extension points for modules
 
-    /** Adds features that have no ordering requirements. They are opened before the routing feature. */
+    /** Adds features at the default position in the opening order, which is before the routing feature. */
     public void add(Feature... features) {
         opening.before(routing, features);
     }
@@ -351,8 +352,9 @@ public final class BalancerCore {
     }
 
     /**
-     * Sends each new proxy configuration to {@code target} instead of directly to the proxy. {@code target} must apply
-     * it to the proxy and return the problems that the proxy reports. Only one module may call this.
+     * Lets a module intercept proxy configurations. Each new configuration is passed to {@code target}, which is then
+     * responsible for applying it to the proxy and returning any problems that the proxy reports. Only one module may
+     * call this method.
      */
     public void setSpecTarget(Function<ProxySpec, List<SpecProblem>> target) {
         if (specTarget != null) {
@@ -548,8 +550,8 @@ public final class BalancerCore {
     }
 
     /**
-     * Returns the feature that tells members how their applications are routed. Modules can open their own features
-     * before or after this one; see {@link #opening}.
+     * Returns the feature that tells members how their applications are routed. It is exposed so that a module can
+     * position its own features relative to it in the {@link #opening} order.
      */
     public Feature placements() {
         return placements;

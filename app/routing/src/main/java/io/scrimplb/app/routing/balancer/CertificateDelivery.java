@@ -13,7 +13,10 @@ final class CertificateDelivery {
     private final Supplier<List<String>> acme;
     private volatile Future<?> latest = CompletableFuture.completedFuture(null);
 
-    /** @param acme supplies the reasons why ACME certificates are not available yet */
+    /**
+     * @param acme supplies messages about the ACME certificates that are still being fetched; an empty list if there
+     *     are none
+     */
     CertificateDelivery(ControlLoop control, Supplier<List<String>> acme) {
         this.acme = acme;
         this.control = control;

@@ -13,13 +13,14 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes clients wait until the load balancer's routes are up to date. Stale routes could cause a 503 or lead to a
- * disabled application. Thread-safe.
+ * Makes clients wait until the load balancer's routes are up to date. With stale routes, a request could get a needless
+ * 503 or reach an application that has since been disabled. Thread-safe.
  *
- * <p>At startup, clients wait in the listen backlog.
+ * <p>At startup, the proxy does not accept connections yet, so clients wait in the kernel's listen backlog.
  *
- * <p>While running, this class keeps extending an expiry time on the routes. If the process is suspended, the routes
- * expire. After the process resumes, requests wait until the routes are current again.
+ * <p>Routes also go stale if the process is suspended and misses updates. To detect this, the routes have an expiry
+ * time, which this class keeps extending while the process runs. After a suspension they have expired, and requests
+ * wait until they are current again.
  */
 public final class ClientGate implements AutoCloseable {
     /**
@@ -56,7 +57,8 @@ public final class ClientGate implements AutoCloseable {
 
     /**
      * @param accept tells the proxy to accept connections
-     * @param expireRoutesAt sets the time after which the proxy holds back requests
+     * @param expireRoutesAt tells the proxy when to regard its routes as stale and make requests wait. This class keeps
+     *     postponing that time, so it is normally reached only if the process is suspended
      * @param nanoTime a monotonic clock such as {@link System#nanoTime}
      */
     ClientGate(Runnable accept, LongConsumer expireRoutesAt, Worker worker, LongSupplier nanoTime) {
@@ -84,12 +86,13 @@ public final class ClientGate implements AutoCloseable {
     }
 
     /**
-     * Starts polling for the replicated state. Clients wait until the proxy has applied that state. The callbacks must
-     * not block.
+     * Starts polling until the state shared by the load balancers has arrived, and then applies it to the proxy.
+     * Clients are kept waiting until that is done. The callbacks must not block.
      *
-     * @param shared tests whether there are any peers to replicate with
+     * @param shared tests whether there are other load balancers to share state with
      * @param arrived tests whether the state has been received
-     * @param apply applies the state to the proxy asynchronously. It is called again after a failure or a process pause
+     * @param apply applies the state asynchronously. It is called again if it fails, or if this process was suspended
+     *     and may have missed changes
      */
     void follow(BooleanSupplier shared, BooleanSupplier arrived, Supplier<CompletableFuture<?>> apply) {
         this.shared = shared;

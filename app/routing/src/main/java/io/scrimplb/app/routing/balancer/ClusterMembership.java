@@ -40,8 +40,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Manages a load balancer's cluster membership and publishes its address in the seed source. Outgoing messages are
- * dropped until {@link #start} is called. Thread-safe.
+ * Manages a load balancer's cluster membership. Also publishes its address in the seed source, where other machines
+ * look for a member to join. Messages to other members are dropped until {@link #start} is called. Thread-safe.
  */
 public final class ClusterMembership implements Feature {
     private static final Duration FINDING_OTHERS = Duration.ofSeconds(20);
@@ -110,8 +110,8 @@ public final class ClusterMembership implements Feature {
     @Override
     public void start() throws StartException {
         ClusterAddress place = ClusterAddress.of(loaded, Role.LOAD_BALANCER);
-        // Ignore address changes until join() has returned. The routing policy is built later, so it will use the new
-        // address anyway.
+        // The callback below ignores address changes until join() has returned. No change is missed, because the
+        // routing policy, which needs the address, is built only after that.
         Membership joined = MovingMembership.join(
                 loaded.config(),
                 identity,
@@ -205,8 +205,8 @@ public final class ClusterMembership implements Feature {
     }
 
     /**
-     * Returns the addresses that backends must not announce: the advertised and bound addresses of the cluster port,
-     * and the admin address.
+     * Returns this load balancer's admin address, and the advertised and bound addresses of its cluster port. Backends
+     * must not announce these as endpoints, or client requests would be forwarded to them.
      */
     Set<InetSocketAddress> ownAddresses(Optional<InetSocketAddress> admin) {
         Set<InetSocketAddress> own = new HashSet<>();
@@ -288,7 +288,7 @@ public final class ClusterMembership implements Feature {
         return wasOnlyBalancer;
     }
 
-    /** Removes this member's address from the seed source, and leaves the cluster. */
+    /** Withdraws the address that this member published for other machines to join through, and leaves the cluster. */
     @Override
     public void leave() {
         renewal.close();

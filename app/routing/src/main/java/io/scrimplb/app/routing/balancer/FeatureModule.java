@@ -8,11 +8,11 @@ import java.util.List;
 import picocli.CommandLine.Model.CommandSpec;
 
 /**
- * A module that contributes configuration sections, commands, and features for load balancers and backends. The
- * features register their API resources, metrics and problems when they open. {@code ScrimpModules} lists all modules.
+ * A part of the program that contributes configuration sections and commands, and adds run-time components ("features")
+ * to load balancers and backends. {@code ScrimpModules} lists all modules.
  *
- * <p>Modules are stateless. Every process instantiates every module, so a module must not load other classes until they
- * are needed.
+ * <p>Modules are stateless. Every process instantiates all of them, including those it never uses. To keep startup
+ * fast, instantiating a module must not load the classes that implement its features.
  */
 public interface FeatureModule extends ProblemCode.Catalogue {
     /** Returns the module's sections of the configuration file. */

@@ -13,8 +13,8 @@ import java.util.function.Supplier;
 /** Reports a problem if this load balancer cannot find its cluster. Thread-safe. */
 final class IsolationProblem {
     /**
-     * Delay before the problem is reported, because load balancers that start together need a few seconds to find each
-     * other.
+     * How long this load balancer may fail to find its cluster before a problem is reported. Load balancers that start
+     * together need a few seconds to find each other.
      */
     static final Duration GRACE_PERIOD = Duration.ofSeconds(10);
 

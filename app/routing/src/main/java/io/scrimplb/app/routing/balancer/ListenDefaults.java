@@ -20,13 +20,13 @@ import org.slf4j.LoggerFactory;
 /**
  * The default listen address and ports of a load balancer.
  *
- * <p>If there are certificates, applications default to the HTTPS port, and the HTTP port redirects to HTTPS.
- * Otherwise, applications default to the HTTP port. The default port is opened even if it is unused.
+ * <p>An application that specifies no port is served on the default port. If the load balancer has certificates, that
+ * is the HTTPS port, and the HTTP port redirects to it. Otherwise it is the HTTP port.
  *
  * @param address the bind address of all listeners
  * @param port the HTTP port
  * @param httpsPort the HTTPS port
- * @param open whether to open any ports for clients
+ * @param open whether to listen for clients at all. If true, the default port is opened even if no application uses it
  * @param problem present if port 80 or 443 was unavailable
  */
 public record ListenDefaults(InetAddress address, int port, int httpsPort, boolean open, Optional<Problem> problem) {

@@ -41,8 +41,8 @@ record ProxyUpdater(
         boolean listens)
         implements ControlOutput {
     /**
-     * The connect timeout for probing the endpoints of a backend that has left the cluster. The value leaves time for
-     * one TCP retransmission, which happens after 1 second.
+     * When a backend leaves the cluster, we connect to its endpoints to see whether they are still running. This is the
+     * connect timeout. It leaves time for one TCP retransmission, which happens after 1 second.
      */
     private static final Duration CHECK_TIMEOUT = Duration.ofMillis(2_500);
 
@@ -76,8 +76,8 @@ record ProxyUpdater(
     }
 
     /**
-     * Reserves heap for routes and settings, up to the budget for applications. The unused part of that budget stays
-     * available for connections.
+     * Tells the proxy how much heap the applications' routes and settings need, so that it does not spend that memory
+     * on connections. The amount is capped at the heap budget for applications.
      */
     @Override
     public void heapNeeded(long bytes) {

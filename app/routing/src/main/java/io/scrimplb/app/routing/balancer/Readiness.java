@@ -18,8 +18,8 @@ import org.slf4j.LoggerFactory;
 /** Determines whether a load balancer is ready for clients. Thread-safe. */
 public final class Readiness implements MembershipEvents, Feature {
     /**
-     * Once the first application is available, readiness is delayed by up to this time so that other backends can
-     * announce theirs.
+     * At startup, the load balancer is not ready until all backends have announced their applications. Once it can
+     * serve one application, it waits at most this long for the remaining backends.
      */
     static final long SETTLE_NANOS = TimeUnit.SECONDS.toNanos(3);
 
@@ -30,16 +30,15 @@ public final class Readiness implements MembershipEvents, Feature {
     static final long SETTLE_WITHOUT_ROUTES_NANOS = TimeUnit.SECONDS.toNanos(60);
 
     /**
-     * How long a load balancer reports "not ready" while it cannot find its cluster.
-     *
-     * <p>The limit prevents a deadlock. In some networks, backends can reach a load balancer only after it reports
+     * A load balancer that cannot find its cluster reports "not ready" for this long, and then stops waiting for it.
+     * Waiting forever could deadlock, because in some networks, backends can reach a load balancer only once it reports
      * "ready".
      */
     static final long ISOLATION_NANOS = TimeUnit.MINUTES.toNanos(5);
 
     /**
-     * The startup timeout for finding the cluster and the first backend when {@code --replace} is used. The normal
-     * timeouts are a minute or more, which is longer than {@code --replace} waits.
+     * How long a process started with {@code --replace} delays readiness while it looks for the cluster and the first
+     * backend. With the normal limits of a minute or more, the handover from the old process would time out first.
      */
     static final long SETTLE_WHILE_REPLACING_NANOS = TimeUnit.SECONDS.toNanos(10);
 
@@ -66,7 +65,8 @@ public final class Readiness implements MembershipEvents, Feature {
 
     /**
      * @param inNoCluster whether the load balancer needs a cluster but has not joined one yet
-     * @param isolation why the cluster may be unreachable; empty once any member or application is known
+     * @param isolation a possible reason why the load balancer has found no other member and no application; empty once
+     *     it has found either
      * @param answered whether all backends have announced their applications
      * @param serves whether any application has a route and an endpoint
      * @param certificates reasons why the certificates are not ready
@@ -107,7 +107,8 @@ public final class Readiness implements MembershipEvents, Feature {
         beginToAsk();
         startedNanos = nanoTime.getAsLong();
         started = true;
-        // Isolation is reported only after a grace period, which begins with the first check(). Start the period now.
+        // A failure to find the cluster is reported as a problem only once it has lasted for a while. Call check() now
+        // just to start that timer.
         problem.check();
         isolation
                 .get()
@@ -116,8 +117,8 @@ public final class Readiness implements MembershipEvents, Feature {
     }
 
     /**
-     * Restarts the announcement timeout when this load balancer first meets another member. The first contact may
-     * happen long after startup.
+     * Restarts the wait for backends to announce their applications when this load balancer first meets another member.
+     * No announcement can arrive before that contact, which may happen long after startup.
      */
     @Override
     public void viewChanged(ClusterView view) {
@@ -126,8 +127,9 @@ public final class Readiness implements MembershipEvents, Feature {
         if (!joined || (firstOther && !replacing)) {
             beginToAsk();
         } else if (firstOther) {
-            // Give the new members a few seconds to announce their applications. Restarting the full startup wait would
-            // make the handover time out.
+            // This process is replacing another one, and that handover would time out if we restarted the whole wait
+            // for announcements. Restart only the short timer, which gives the new members a few seconds to announce
+            // their applications.
             servingSinceNanos = nanoTime.getAsLong();
         }
         joined = true;
@@ -152,10 +154,9 @@ public final class Readiness implements MembershipEvents, Feature {
     }
 
     /**
-     * Returns why this load balancer is isolated, or empty if it is not. Always empty during startup and shutdown.
-     *
-     * <p>A load balancer is isolated if it knows no other member and no announced application. It may still report
-     * itself as ready.
+     * If this load balancer knows no other member and no announced application, returns the likely reason. Returns
+     * empty otherwise, and also during startup and shutdown. Isolation delays readiness only for a limited time, so a
+     * ready load balancer can be isolated too.
      */
     Optional<ClusterProblem> whyIsolated() {
         return started && !draining ? isolation.get() : Optional.empty();
@@ -170,8 +171,9 @@ public final class Readiness implements MembershipEvents, Feature {
             return List.of("starting");
         }
         if (inNoCluster.getAsBoolean()) {
-            // The announcement timeout must not run before we have joined, so reset it. The reset in viewChanged() is
-            // not enough, because the first view arrives slightly after the join.
+            // Backends get a limited time to announce their applications, which should count from when we join the
+            // cluster. Keep restarting that timer until then. viewChanged() also restarts it, but runs slightly after
+            // the join, so the timer could appear expired in between.
             beginToAsk();
             return List.of("not in a cluster yet");
         }
@@ -182,7 +184,8 @@ public final class Readiness implements MembershipEvents, Feature {
         if (isolated.isPresent()) {
             return List.of("no backend has announced an application, and " + isolated.get());
         }
-        // Never reset 'settled' to false. Otherwise, every new backend would briefly make the load balancer unready.
+        // Wait for the backends' announcements only at startup: once true, 'settled' stays true. Otherwise, each
+        // backend that joins later would make the load balancer unready until it had announced its applications.
         settled = settled || answered.getAsBoolean() || hasAskedLongEnough();
         if (!settled) {
             return List.of("waiting for the backends to announce their applications");
@@ -204,7 +207,8 @@ public final class Readiness implements MembershipEvents, Feature {
         if (serves.getAsBoolean()) {
             return now - servingSinceNanos > SETTLE_NANOS;
         }
-        // No application is served yet, so keep the SETTLE_NANOS timer from starting.
+        // SETTLE_NANOS is measured from the moment the first application can be served. Until then, keep moving the
+        // start time forward.
         servingSinceNanos = now;
         return now - askingSinceNanos > limit(SETTLE_WITHOUT_ROUTES_NANOS);
     }

@@ -134,15 +134,16 @@ public final class Routing implements Feature {
     }
 
     private Optional<ClusterProblem> isolation() {
-        // Count the registry's members. The cluster view lists new members before their applications are known, which
-        // would make us report "ready" too early.
+        // Count the members in the application registry rather than in the cluster view. The view includes a new member
+        // before its applications are known, so relying on it would make us report "ready" too early.
         boolean alone = control.status().registry().members().size() <= 1;
         return alone && needsCluster() ? cluster.membership().flatMap(Membership::whyIsolated) : Optional.empty();
     }
 
     /**
-     * Returns whether this load balancer is still waiting for the cluster to announce an endpoint. A load balancer that
-     * is known to use only static backends does not wait.
+     * Returns true if no backend has announced an endpoint yet, although we expect one to. We always expect one unless
+     * all of the following hold: static backends are configured, the previous run saved an empty list of cluster
+     * backends, and we know of another load balancer.
      */
     private boolean needsCluster() {
         boolean onlyStatic = config.hasStaticBackends() && savedBackends.wereNone() && cluster.knowsOthers();
@@ -150,14 +151,15 @@ public final class Routing implements Feature {
     }
 
     private List<String> cannotServe() {
-        // If all announced backends are unreachable, report "not ready" so that clients go elsewhere. A load balancer
-        // with static applications stays ready, unless it has also lost all its peers.
+        // Report "not ready", so that clients go elsewhere, if we cannot reach any backend in the cluster and either of
+        // the following holds: we have no statically configured endpoints to serve, or we have also lost contact with
+        // all other load balancers.
         if (registry().isCutOff() && (!registry().hasEndpoints() || cluster.hasLostAllOthers())) {
             return List.of("no announced application can be reached");
         }
         Set<String> relayed = cluster.behindBrokenLinks();
-        // We may be hearing from all backends only through a relay, with no direct link for requests. If so, report
-        // "not ready", so that clients use another load balancer.
+        // When our direct link to a backend is broken, another load balancer relays its cluster messages, but not our
+        // clients' requests. If that is so for every backend, report "not ready", so that clients go elsewhere.
         if (!relayed.isEmpty() && registry().isOnlyAnnouncedBy(relayed)) {
             return List.of("no backend can be reached directly from this load balancer");
         }
@@ -167,7 +169,10 @@ public final class Routing implements Feature {
                 .orElse(List.of());
     }
 
-    /** Stops updating the routes, so that in-flight requests can finish with the current routes during shutdown. */
+    /**
+     * Freezes the routes at the start of shutdown, so that later changes in the cluster do not affect the requests that
+     * are still being served.
+     */
     @Override
     public void leave() {
         frozen = true;

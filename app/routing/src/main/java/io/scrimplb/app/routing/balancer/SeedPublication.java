@@ -56,10 +56,7 @@ public final class SeedPublication implements AutoCloseable {
         this.metrics = metrics;
     }
 
-    /**
-     * @param cluster supplies this member's current cluster address. If the cluster has no secret, the address can
-     *     change
-     */
+    /** @param cluster supplies this member's cluster address, which may change while the process is running */
     static SeedPublication of(
             LoadedConfig loaded, SeedProvider provider, Supplier<InetSocketAddress> cluster, Metrics metrics)
             throws StartException {
@@ -110,9 +107,9 @@ public final class SeedPublication implements AutoCloseable {
     }
 
     /**
-     * Returns a supplier of the address to publish as a seed. The supplier uses {@code advertise-address} if set, and
-     * otherwise calls the configured resolver each time. The resolver named {@code auto} returns this member's cluster
-     * address.
+     * Returns a supplier of the address to publish so that other members can find this load balancer. If {@code
+     * advertise-address} is set, that address is used. Otherwise, each call looks the address up with the configured
+     * resolver. If the resolver is set to {@code auto}, the result is this member's cluster address.
      */
     public static OwnSeed ownSeed(ScrimpConfig config, Supplier<InetSocketAddress> cluster) throws StartException {
         String resolver = config.seedSource().resolver();
@@ -128,8 +125,8 @@ public final class SeedPublication implements AutoCloseable {
                     ? ClusterAddress.search(config)
                             .map(search -> following(first.getAddress(), port, search))
                             .orElse(() -> seed(first.getAddress(), port))
-                    // Without a secret, the cluster port is bound to a single address, so only that address can be
-                    // published.
+                    // Publish the address that the cluster is already using, without searching for a newer one. In
+                    // particular, a cluster that has no secret listens on that address only.
                     : following(() -> cluster.get().getAddress(), port);
         }
         try {

@@ -57,10 +57,10 @@ public final class ConditionReports {
     }
 
     /**
-     * Sets the announced endpoints, and forgets any others. Afterwards, callers can refer to a whole application by
-     * name, or to one endpoint by identity.
+     * Sets the endpoints that this backend currently announces. Discards the health and drain state of endpoints and
+     * applications that are no longer announced.
      *
-     * @param identities values of {@link Application#identity()}
+     * @param identities the {@link Application#identity()} of each endpoint, such as {@code blog/8081}
      */
     public synchronized void announced(Collection<String> identities) {
         announced = identities.stream().map(Application::nameIn).collect(Collectors.toUnmodifiableSet());
@@ -93,11 +93,13 @@ public final class ConditionReports {
     }
 
     /**
-     * Tells the load balancers how to handle requests for applications that are being deployed or put to sleep. Health
-     * check failures are expected while such an application is stopped, and are not reported.
+     * Tells the load balancers how to handle requests for applications that are being deployed or put to sleep. While
+     * an application is stopped for such a reason, its failing health checks are not reported.
      *
-     * @param modes maps each application name to its mode, such as queueing requests
-     * @param failedToStart applications to report as not ready regardless of their mode
+     * @param modes maps each application's name to what the load balancers should do with its requests, such as
+     *     queueing them
+     * @param failedToStart the applications that could not be started again. These failures are real, so the
+     *     applications are reported as not ready
      */
     public synchronized void hold(Map<String, HoldMode> modes, Set<String> failedToStart) {
         if (!modes.equals(holds) || !failedToStart.equals(unstarted)) {

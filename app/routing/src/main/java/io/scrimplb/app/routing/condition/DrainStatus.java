@@ -5,16 +5,16 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The progress of draining a backend's applications.
+ * The progress of moving traffic away from a backend, as reported by the load balancers.
  *
  * @param applications the applications being drained
  * @param inFlight the number of open requests and sessions per application, summed over all load balancers; zero counts
  *     are omitted
- * @param needed the applications that keep using the departing backend, because they have no other endpoint
+ * @param needed the applications whose requests still go to this backend, because they have no other endpoint
  * @param loadBalancers the connected load balancers
- * @param unanswered the load balancers that have not responded yet
+ * @param unanswered the load balancers that have not reported yet
  * @param unreachable the load balancers that have dropped out of the cluster but may still send requests
- * @param streams the long-lived part of {@code inFlight}, such as WebSockets
+ * @param streams how many of the requests and sessions in {@code inFlight} are long-lived, such as WebSockets
  */
 public record DrainStatus(
         Set<String> applications,

@@ -24,8 +24,9 @@ import java.util.function.BooleanSupplier;
  */
 public final class DrainTracker {
     /**
-     * How long a backend waits for a load balancer's response during shutdown. The same timeout applies to draining an
-     * application's last endpoint, which may keep receiving requests indefinitely.
+     * Limits two waits during a backend's shutdown that might otherwise never end. One is for a load balancer that does
+     * not answer the drain request. The other is for an application that keeps receiving requests because it has no
+     * other endpoint.
      */
     private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
@@ -33,11 +34,11 @@ public final class DrainTracker {
     private final Map<String, DrainProgress> answers = new HashMap<>();
 
     /**
-     * A load balancer that drops out of the cluster may still be sending requests. Only the remaining load balancers
-     * can tell, so we need a fresh response from each of them.
+     * Tracks drain responses that are out of date. A response lists the load balancers that have dropped out of the
+     * cluster but may still be sending requests, so it must be renewed whenever another one drops out.
      *
-     * <p>Each key is the ID of a load balancer that has yet to respond. The value names the load balancers that dropped
-     * out.
+     * <p>Each key is the ID of a load balancer that must respond again. The value names the load balancers that dropped
+     * out after its last response.
      */
     private final Map<String, List<String>> departed = new HashMap<>();
 
@@ -136,14 +137,14 @@ public final class DrainTracker {
     }
 
     /**
-     * Waits for in-flight requests to finish before this backend leaves. Returns immediately if there is no load
-     * balancer.
+     * Waits for in-flight requests to finish before this backend leaves the cluster. Returns immediately if there is no
+     * load balancer.
      *
-     * <p>If this is an application's only backend, new requests keep arriving. The wait for such an application is cut
-     * short after a few seconds.
+     * <p>An application that has no other backend keeps receiving requests, so it may never become idle. If load
+     * balancers connect to it directly, this method waits only a few seconds for it, since its requests can finish
+     * without this process. Tunnelled requests would be aborted, so for them it waits up to {@code limit}.
      *
-     * @param tunnelled whether requests arrive through a tunnel. If so, the wait is not cut short, because leaving
-     *     would abort the requests
+     * @param tunnelled whether requests arrive through this process's tunnels
      * @return the final status, including any unfinished requests
      */
     public synchronized DrainStatus awaitLeave(Duration limit, BooleanSupplier tunnelled) throws InterruptedException {

@@ -31,7 +31,10 @@ public record FleetUsage(List<Answer> answers, List<String> unanswered, List<Str
         return answers.stream().mapToInt(answer -> answer.usage().waiting()).sum();
     }
 
-    /** Returns the number of in-flight requests to the matching endpoints, excluding streams. */
+    /**
+     * Returns the number of in-flight requests to the matching endpoints, excluding long-lived streams such as
+     * WebSockets.
+     */
     public int requests(Predicate<OfEndpoint> which) {
         return endpoints().filter(which).mapToInt(OfEndpoint::requests).sum();
     }

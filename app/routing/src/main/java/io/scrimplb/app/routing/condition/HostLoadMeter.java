@@ -35,8 +35,8 @@ public final class HostLoadMeter {
 
     private static final int IO_WAIT = 4;
     /**
-     * The number of fields in {@code /proc/stat} that add up to the total CPU time. Adding the later fields would count
-     * guest time twice.
+     * The total CPU time is the sum of this many leading fields in {@code /proc/stat}. The remaining fields give the
+     * time spent running virtual machines, which the earlier fields already include.
      */
     private static final int FIELDS = 8;
 

@@ -39,14 +39,14 @@ public final class MemberConditions implements MembershipEvents, Feature {
     private static final Duration PAUSE = Duration.ofMillis(100);
 
     /**
-     * Maximum number of polls per drain request. A backend that needs more time sends a new drain request before the
-     * polling ends.
+     * When a backend asks to be drained, we poll its in-flight request count at most this many times. A backend that is
+     * still waiting asks again before the polls run out.
      */
     private static final int LOOKS = 20;
 
     /**
-     * When a backend leaves, requests may still be queued for its paused or sleeping applications. They are released
-     * after this delay, which gives the registry time to find the dead endpoints.
+     * When a backend leaves the cluster, requests may still be queued for its paused or sleeping applications. We wait
+     * this long before letting those requests proceed, so that dead endpoints can be detected and avoided.
      */
     private static final Duration HOLD_AFTER_LEAVE = Duration.ofSeconds(3);
 
@@ -161,7 +161,8 @@ public final class MemberConditions implements MembershipEvents, Feature {
     }
 
     /**
-     * Stops holding back requests for a backend that has left the cluster, and so can no longer end the hold itself.
+     * Ends any hold that a departed backend left in place. A backend asks for requests to be held while it deploys or
+     * wakes an application, and normally ends the hold itself.
      */
     private synchronized void release(String id, BackendCondition last) {
         String handle = handles.get(id);
@@ -232,11 +233,11 @@ public final class MemberConditions implements MembershipEvents, Feature {
     }
 
     /**
-     * Counts a backend's in-flight requests and reports any change to the backend. Reschedules itself while requests
-     * remain or a deploy is in progress.
+     * Tells a backend how many requests to it are still in flight, unless the result is the same as last time. Repeats
+     * while requests remain or a deploy is in progress.
      *
-     * @param turn a generation number. Polling stops when a newer generation starts
-     * @param left the maximum number of polls, including this call
+     * @param turn the number of this series of polls, which stops when a newer series starts for the same backend
+     * @param left the maximum number of polls remaining, including this one
      * @param last the previous result, or null
      */
     private void poll(

@@ -19,10 +19,10 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * Translates between a backend and the proxy. The backend sends instructions, such as pausing an application, and gets
- * the proxy's usage figures in return. Thread-safe.
+ * Helps a load balancer answer a backend that asks it to drain or pause applications. Converts the backend's request
+ * into the proxy's types, and the proxy's traffic counts into the reply. Thread-safe.
  *
- * @param versions returns the recorded state of each version of an upstream
+ * @param versions given an upstream's name, returns the rollout state of each of its versions
  */
 record UsageAnswers(MemberReports endpoints, Function<String, Map<String, VersionState>> versions) {
     static Map<String, Hold> holds(DrainRequest request) {
@@ -40,8 +40,8 @@ record UsageAnswers(MemberReports endpoints, Function<String, Map<String, Versio
     }
 
     /**
-     * Returns whether the backend is pausing an application or switching to new endpoints. Both operations wait for
-     * traffic reports, so reports should be sent more often.
+     * Returns whether the backend should get traffic reports more often than usual. That is the case while it pauses an
+     * application or switches to new endpoints, because it needs the reports in order to proceed.
      */
     static boolean isUrgent(DrainRequest request) {
         return request.holds().containsValue(HoldMode.PAUSE) || request.holds().containsValue(HoldMode.SWITCH);
@@ -60,8 +60,10 @@ record UsageAnswers(MemberReports endpoints, Function<String, Map<String, Versio
     }
 
     /**
-     * Builds a traffic report for each application in a backend's drain request. During a deploy, this method also
-     * sends probes to the new endpoints that are still on standby.
+     * Builds a traffic report for each application named in a backend's drain request.
+     *
+     * <p>As a side effect, probes the standby endpoints of applications that are being deployed. These endpoints get no
+     * client traffic yet, so a probe is needed to report whether they work.
      */
     Map<String, ApplicationUsage> to(String handle, DrainRequest request) {
         Set<String> names = new HashSet<>(request.holds().keySet());

@@ -69,8 +69,9 @@ public final class ChangeEffects {
     }
 
     /**
-     * Returns an error for each setting that an existing TCP, TLS or UDP application cannot use. If such a setting were
-     * accepted, the proxy would either stop serving the application or skip a filter meant to protect it.
+     * Checks a changed configuration against the existing TCP, TLS and UDP applications, and returns errors for
+     * settings that their protocols do not support, such as an HTTP filter. Accepting such a setting would make the
+     * proxy either stop serving the application or skip a filter meant to protect it.
      */
     public static List<String> misfits(SharedConfig changed, RegistryStatus known) {
         Stream<String> ofUdp = known.applications().stream()
@@ -261,7 +262,8 @@ public final class ChangeEffects {
     private Map<String, String> values(ApplicationDefaults defaults, String application) {
         Map<String, String> values = new LinkedHashMap<>();
         for (EffectiveValue value : defaults.values(application, own(application), ValueOrigin.DEFAULT)) {
-            // Skip unset keys. Otherwise, they would show up as changes whenever a filter is added.
+            // Skip keys that have no value. Otherwise, adding a filter would list all of its keys as changed, even
+            // those that were left unset.
             if (!value.text().equals(EffectiveValue.NOT_SET)) {
                 values.put(value.path(), value.text());
             }
@@ -290,8 +292,8 @@ public final class ChangeEffects {
         List<FilterSpec> filters = filters(after, application, own(application));
         List<FilterSpec> oldFilters = filters(before, application, own(application));
         if (!filters.equals(oldFilters)) {
-            // Warn if the application would lose an access restriction, such as a password. Applications with routes
-            // are skipped, because DocumentPreview warns about them.
+            // Warn if an application that currently has no routes would lose an access restriction, such as a password.
+            // DocumentPreview gives the same warning for applications that do have routes.
             if (!application.isEmpty()
                     && known.applications().stream()
                             .noneMatch(one -> one.name().equals(application)

@@ -146,8 +146,9 @@ public final class ControlLoop implements MembershipEvents, RegistryAccess, Auto
         registry.staticApplications(staticApplications);
         registry.restore(savedBackends);
         registry.restoreLeased(leased);
-        // Register this load balancer's own applications before building the first spec. Otherwise the registry would
-        // treat these applications as gone, and would block their protected paths.
+        // Register the applications that this load balancer hosts itself before configuring the proxy for the first
+        // time. Paths with access filters are blocked while their application is missing, so the first clients would
+        // otherwise be turned away.
         var unused = ownAtStart.test(registry);
         // Load the certificates before configuring the proxy, or the first clients would get a self-signed certificate.
         registry.material(material);
@@ -169,20 +170,21 @@ public final class ControlLoop implements MembershipEvents, RegistryAccess, Auto
 
     /** Queues the announcement of the applications that this load balancer hosts itself; see {@link Registry#self}. */
     public void announcedOwn(Member self, Announcement announcement, Set<Integer> ports) {
-        // Pass the same time as both send and receive time. This announcement is local, so there is no clock difference
-        // to correct.
+        // receivedAt() uses the send and receive times to correct for the sender's clock offset. This announcement is
+        // local, so pass the same time for both.
         long now = clock.millis();
         Announcement received = announcement.receivedAt(now, now);
         if (started.get()) {
-            // Queue our own announcement like any other, to preserve the order. Reordering could cause downtime when an
-            // application moves from this load balancer to a backend.
+            // Queue our own announcement together with those of the backends, so that it cannot overtake them.
+            // Otherwise, an application that moves from this load balancer to a backend could be removed here before it
+            // is added there.
             mailbox.post(new Mailbox.RegistryEvent(known -> known.self(self, ports)));
             mailbox.announced(self, received, Registry.OWN);
         } else {
             Predicate<Registry> own = known -> known.self(self, ports) | known.announced(self, received, Registry.OWN);
             ownAtStart = own;
-            // start() may be running concurrently and may have missed the assignment above, so post an event too. The
-            // event is handled before any client is accepted.
+            // start() applies ownAtStart, but it may be running concurrently and may already have read the field. Post
+            // the announcement as an event too, which still takes effect before any client is accepted.
             mailbox.post(new Mailbox.RegistryEvent(own));
         }
     }
@@ -257,8 +259,9 @@ public final class ControlLoop implements MembershipEvents, RegistryAccess, Auto
     }
 
     /**
-     * Reconfigures the proxy even if the spec is unchanged. Extensions add settings, such as logins, while the spec is
-     * being applied. An extension calls this method when its settings change.
+     * Applies the current spec to the proxy again. An extension must call this when its settings, such as logins, have
+     * changed. Those settings are added only while a spec is being applied, and an unchanged spec is normally not
+     * reapplied.
      */
     public void applyAgain() {
         mailbox.post(new Mailbox.RegistryEvent(known -> {
@@ -459,8 +462,8 @@ public final class ControlLoop implements MembershipEvents, RegistryAccess, Auto
             certificateHosts = hosts;
             output.certificateHosts(hosts);
         }
-        // Consider the backend list complete only if at least one application is served. settled() alone is not enough,
-        // because it is trivially true before any backend has joined.
+        // settled() is also true before any backend has joined. To avoid mistaking that empty state for the complete
+        // list of backends, also require at least one served application.
         boolean complete =
                 registry.settled() && known.served() > 0 && registry.spec().equals(inForce);
         output.backendsKnown(registry.backendsToSave(), complete);
@@ -486,8 +489,8 @@ public final class ControlLoop implements MembershipEvents, RegistryAccess, Auto
     }
 
     /**
-     * Publishes the status immediately if {@code events} contains a cluster problem. Other events show in the status
-     * only after the proxy's next configuration update.
+     * Publishes the status now if {@code events} contains a cluster problem, so that the problem becomes visible
+     * without waiting for the proxy's next configuration update.
      */
     private void publishClusterProblems(List<Mailbox.Event> events) {
         if (events.stream().anyMatch(Mailbox.ClusterProblemEvent.class::isInstance)) {

@@ -59,10 +59,11 @@ public interface ControlOutput {
     default void certificateHosts(Map<String, Claims> hosts) {}
 
     /**
-     * Reports the current backends, so that they can be saved and used right after a restart.
+     * Receives the current backends. The receiver can save them, so that a restarted load balancer can forward requests
+     * before the backends have reconnected.
      *
-     * @param backends all backends; usually unchanged since the previous call
-     * @param complete whether the proxy knows all of the cluster's applications and can serve at least one
+     * @param backends all currently known backends, even if nothing has changed since the previous call
+     * @param complete whether the proxy has finished learning the cluster's applications and can serve at least one
      */
     default void backendsKnown(List<SavedBackend> backends, boolean complete) {}
 

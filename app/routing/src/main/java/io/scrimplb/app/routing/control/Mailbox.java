@@ -60,8 +60,9 @@ final class Mailbox {
 
     void view(ClusterView view) {
         synchronized (lock) {
-            // A queued announcement is normally overwritten in place when a newer one arrives. Disable that for the
-            // announcements already queued, or later announcements would be processed before this view.
+            // A member's new announcement normally takes the queue position of its previous one. An announcement that
+            // arrives after this view change must not jump ahead of it, so mark the queued ones as no longer
+            // replaceable in place.
             announcements.values().forEach(event -> event.overtaken = true);
             post(new ViewEvent(view));
         }
@@ -129,8 +130,8 @@ final class Mailbox {
     }
 
     /**
-     * Removes and returns all events except announcements; see {@link #take(long)}. Used while announcement processing
-     * is throttled. Announcements do not pile up, because only the newest per member is kept.
+     * Like {@link #take(long)}, but leaves announcements in the mailbox. Used while their processing is being
+     * throttled. The mailbox holds at most one announcement per member, so it is safe to leave them there.
      */
     @Nullable
     List<Event> takeOthers(long timeoutNanos) throws InterruptedException {

@@ -46,8 +46,8 @@ final class ProblemTracker {
     }
 
     /**
-     * Clears all problems of the kind "no cluster found at this seed address". Called when another load balancer has
-     * joined.
+     * Clears all problems of the kind "no cluster found at this seed address". Called when another load balancer
+     * appears in our cluster, which shows that we are no longer isolated.
      */
     void found() {
         notFound.set(List.of());

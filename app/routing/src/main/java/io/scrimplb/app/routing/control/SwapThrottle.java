@@ -1,10 +1,11 @@
 package io.scrimplb.app.routing.control;
 
 /**
- * Limits how often the proxy gets a new spec. All times are {@link System#nanoTime} values.
+ * Limits how often the proxy's configuration is replaced ("swapped"). All times are {@link System#nanoTime} values.
  *
- * <p>The first change after an idle period is applied immediately. Further changes within the swap interval are applied
- * together when the interval ends. On average, changes use at most a fifth of a core.
+ * <p>The first change after an idle period is applied immediately. Changes that follow within a minimum interval are
+ * applied together when that interval ends. They are delayed further if processing them takes more than a fifth of the
+ * control thread's time on average.
  */
 final class SwapThrottle {
     /**
@@ -68,8 +69,8 @@ final class SwapThrottle {
     }
 
     /**
-     * Returns how many nanoseconds the control thread must pause to stay within its CPU budget, or 0. Members'
-     * announcements wait during the pause.
+     * Returns how many nanoseconds the control thread must wait before it processes more changes from cluster members,
+     * in order to get back within its CPU budget. Returns 0 if it is within the budget.
      */
     long pauseLeft(long now) {
         return Math.max(0, -credit(now) * SHARE);

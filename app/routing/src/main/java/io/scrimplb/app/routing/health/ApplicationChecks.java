@@ -68,10 +68,10 @@ public final class ApplicationChecks implements AutoCloseable {
     }
 
     /**
-     * Sets the applications to check.
+     * Sets the applications to check. Failures of a check are ignored until it has passed once, so an address that this
+     * host cannot reach does not make an application unhealthy.
      *
-     * @param applications maps each application to the address at which it receives requests. If that address is not
-     *     reachable from this host, the checks have no effect
+     * @param applications maps each application to the address at which it receives requests
      */
     public synchronized void follow(Map<Application, InetSocketAddress> applications) {
         followed = applications;
@@ -106,10 +106,11 @@ public final class ApplicationChecks implements AutoCloseable {
     }
 
     /**
-     * Runs a single readiness check. For HTTP applications, an open port is not enough, so a request is sent. The
-     * request goes to the configured health check path, or by default to the first route's path.
+     * Runs a single readiness check. An HTTP application must answer a request, not just accept a connection. If its
+     * health check has a path, that check is used. Otherwise, the path of its first route is requested.
      *
-     * @param strict true to fail on any 5xx status, false to fail only on 502 to 504. Applies only to the default path
+     * @param strict true to fail on any 5xx status, false to fail only on 502 to 504. Ignored if the application's own
+     *     health check is used
      * @return a future that never completes exceptionally
      */
     public synchronized CompletableFuture<CheckResult> checkOnce(
@@ -134,8 +135,8 @@ public final class ApplicationChecks implements AutoCloseable {
     }
 
     /**
-     * Returns the default health check path, which is based on the application's first route. Health checks bypass the
-     * proxy, so this method applies any path rewrite itself.
+     * Returns the path to check if none is configured. This is the application's first public path, rewritten as the
+     * load balancer would rewrite it, because the check goes directly to the application.
      */
     private static String firstPath(Application application, UpstreamSpec upstream) {
         String first = application.paths().get(0);

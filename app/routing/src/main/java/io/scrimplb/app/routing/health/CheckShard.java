@@ -20,23 +20,24 @@ public final class CheckShard {
 
     private final long self;
     /**
-     * The hashed IDs of the load balancers with which we divide the health checks. Normally these are all other load
-     * balancers. An active orchestrator divides the checks only with other active orchestrators.
+     * The hashed IDs of the load balancers with which we divide the health checks. If this load balancer runs an active
+     * orchestrator, these are the others that run one too. Otherwise they are all other load balancers.
      */
     private final long[] peers;
     /**
-     * The hashed IDs of load balancers without an orchestrator, excluding any in {@code peers}. These load balancers
-     * cannot detect that an orchestrator has failed, so they never take over its health checks.
+     * The hashed IDs of the load balancers that run no orchestrator and are not in {@code peers}. When an orchestrator
+     * fails, only other orchestrators notice, so its health checks are never reassigned to these load balancers.
      */
     private final long[] outsiders;
     /** The hashed IDs of orchestrators that have stopped sending heartbeats but are still cluster members. */
     private final long[] silent;
 
     /**
-     * Determines which endpoints this load balancer checks.
+     * Determines this load balancer's share of the health checks.
      *
-     * <p>If an orchestrator stops sending heartbeats, its endpoints move to the remaining orchestrators. All other
-     * assignments stay the same, so no endpoint goes unchecked when load balancers disagree about who is alive.
+     * <p>Some load balancers also run an orchestrator. When one of those stops sending heartbeats, only the other
+     * orchestrators notice, so they divide its share among themselves. Nobody gives up an endpoint as a result, so none
+     * goes unchecked while the load balancers disagree about who is alive.
      *
      * @param others IDs of the other load balancers
      * @param orchestrators IDs of the load balancers known to run an orchestrator

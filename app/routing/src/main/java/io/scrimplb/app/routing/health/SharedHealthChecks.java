@@ -57,11 +57,11 @@ public final class SharedHealthChecks implements Feature {
     }
 
     /**
-     * Redistributes the health checks when the set of active orchestrators changes. Checks move away from an inactive
-     * orchestrator immediately, even if it is still a cluster member.
+     * Updates the lists of orchestrators and redistributes the health checks accordingly. An orchestrator gets a share
+     * of the checks only while it is active; being a cluster member is not enough.
      *
-     * @param allOrchestrators IDs of the load balancers known to run an orchestrator
-     * @param withShare IDs of the active orchestrators, including the master; empty if there is no master
+     * @param allOrchestrators IDs of all load balancers that run an orchestrator, active or not
+     * @param withShare IDs of the active orchestrators, including their master; empty if there is no master
      */
     public synchronized void follow(Set<String> allOrchestrators, Set<String> withShare) {
         if (!allOrchestrators.equals(orchestrators) || !withShare.equals(workers)) {
@@ -76,8 +76,8 @@ public final class SharedHealthChecks implements Feature {
     }
 
     private void received(Member from, String name) {
-        // Recheck the endpoint that the peer reported as unhealthy. The endsWith() test is only an optimization,
-        // because one failed host can cause many reports.
+        // Recheck the endpoint that the peer reported as unhealthy. The cheap endsWith() test avoids calling describe()
+        // for most endpoints, which matters because one failed host can cause many reports.
         checks.doubt(endpoint ->
                 name.endsWith(endpoint.upstream()) && describe(endpoint).equals(name));
     }
@@ -89,8 +89,8 @@ public final class SharedHealthChecks implements Feature {
     }
 
     /**
-     * Identifies an endpoint in messages to peers. The IP address is omitted because it can differ between load
-     * balancers.
+     * Identifies an endpoint in messages to peers, by member, port and upstream. The IP address is omitted, because
+     * different load balancers may reach the same endpoint at different addresses.
      */
     private static String describe(EndpointKey endpoint) {
         return endpoint.member() + ":" + endpoint.address().getPort() + " " + endpoint.upstream();

@@ -41,7 +41,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe. All work runs on one thread, and only {@link #start} and {@link #close} block.
  */
 public final class LeaseService implements Feature {
-    /** The minimum lease duration. It is long enough that a server renewing every second can miss a renewal. */
+    /**
+     * The minimum lease duration. It is long enough that a server that renews every second keeps its lease even if a
+     * renewal is lost.
+     */
     public static final Duration MIN_LENGTH = Duration.ofSeconds(5);
 
     public static final Duration MAX_LENGTH = Duration.ofHours(1);
@@ -54,14 +57,14 @@ public final class LeaseService implements Feature {
      */
     private static final Duration CHECK = Duration.ofSeconds(3);
     /**
-     * How long a lease renewal waits for the endpoint's health check before responding. The wait is short so that one
-     * unresponsive server does not hold up other renewals that use the same token.
+     * How long a request to renew a lease waits for the endpoint's health check. Many servers may renew with the same
+     * API token, and a long wait for one unresponsive server would hold up the others' requests.
      */
     private static final Duration CHECK_AGAIN = Duration.ofMillis(500);
 
     /**
-     * How long to wait for the load balancers to confirm that a change is saved. Renewals use a shorter timeout, {@link
-     * #CHECK_AGAIN}.
+     * How long to wait for the load balancers to confirm that they have saved a change to a lease. Renewing an
+     * unchanged lease waits only for {@link #CHECK_AGAIN}.
      */
     private static final Duration STORE_WAIT = Duration.ofSeconds(3);
 
@@ -187,9 +190,9 @@ public final class LeaseService implements Feature {
     }
 
     /**
-     * Previews the side effects of an announcement, so that the operator can confirm them. For example, the
-     * announcement might take a route from another application. The preview is empty for tenants and for renewals that
-     * change nothing.
+     * Previews the side effects of granting a lease, such as taking a route from another application, so that the
+     * operator can confirm them. Only the operator's requests are previewed. The result is empty for a tenant's
+     * request, and for a renewal that changes nothing.
      */
     public CompletableFuture<Effects> effectsOf(LeaseRequest request) {
         return onWorker(() -> {
@@ -275,8 +278,8 @@ public final class LeaseService implements Feature {
             }
             List<LeaseEntry> tombstones = new ArrayList<>();
             ids.forEach(id -> tombstones.add(table.end(id, worker.nanoTime())));
-            // Wait for the control loop even if there is no lease to end, because an earlier removal may still be
-            // pending.
+            // Even if no lease was found, an earlier request may have just ended it, and its routes may still be
+            // active. Queue a no-op and wait for it, so that we reply only after such a removal has taken effect.
             CompletableFuture<?> removed = control.change(registry -> false);
             for (String id : ids) {
                 removed = CompletableFuture.allOf(removed, applied.get(id));
@@ -310,7 +313,8 @@ public final class LeaseService implements Feature {
     }
 
     private void shareChecks() {
-        // Send only recent health check results, because older ones have already been sent.
+        // This method runs every SHARE_SECONDS. Skip health check results that are more than two periods old, since an
+        // earlier run has sent them.
         long maxAgeNanos = TimeUnit.SECONDS.toNanos(2 * SHARE_SECONDS);
         passedChecks.sendSplit(
                 peers.otherIds(), views.answered(table.leases(), worker.nanoTime(), maxAgeNanos), part -> part);
@@ -334,7 +338,8 @@ public final class LeaseService implements Feature {
         private void apply(String id, Predicate<Registry> change) {
             CompletableFuture<ControlStatus> inForce = control.change(change);
             applied.put(id, inForce);
-            // A completed future holds a status snapshot of all applications, so remove it to free the memory.
+            // Remove the future from the map as soon as it completes. Its result is a status snapshot of all
+            // applications, which is too large to keep for every lease.
             inForce.whenComplete((status, failure) -> worker.execute(() -> applied.remove(id, inForce)));
         }
     }
@@ -362,7 +367,8 @@ public final class LeaseService implements Feature {
     @Override
     public void close() {
         worker.execute(() -> {
-            // Do not overwrite the previous run's leases if they were never loaded.
+            // Save only if startup got as far as loading the saved leases. Otherwise we would overwrite them with an
+            // empty table.
             if (opened) {
                 storage.write(true);
             }

@@ -15,18 +15,19 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Expires the leases of a {@link LeaseTable} and saves them to disk. Used only on the lease worker thread.
+ * Saves a {@link LeaseTable} to disk, and ends its leases when they expire. Used only on the lease worker thread.
  *
- * <p>A lease is normally saved with its full duration instead of its remaining time. A crash therefore never shortens a
- * lease, and a renewal needs no immediate write. Only the final write at shutdown saves the remaining time.
+ * <p>While the process runs, each lease is saved as if it had just been renewed. After a crash it thus restarts with
+ * its full duration, so renewals need not be written immediately. A clean shutdown saves the time that actually
+ * remains.
  */
 final class LeaseStorage implements TableStorage<LeaseEntry> {
     /** How long to collect changes before writing them. Writes are batched because each one saves all leases. */
     private static final Duration BATCH = Duration.ofMillis(50);
 
     /**
-     * How soon the lease file is rewritten after a renewal. The file needs a recent timestamp, or it will be ignored
-     * after a restart.
+     * How soon the lease file is rewritten after a lease is renewed. An old file is ignored at startup, so its
+     * timestamp must be kept fresh even if the leases in it stay the same.
      */
     private static final Duration REFRESH = Duration.ofSeconds(15);
 
@@ -60,8 +61,8 @@ final class LeaseStorage implements TableStorage<LeaseEntry> {
         Codec<List<LeaseEntry>> messages = new Codec<>(
                 entries -> codec.write(entries, reached, worker.nanoTime()),
                 text -> codec.read(text, worker.nanoTime()).orElseThrow());
-        // The tombstone of an expired lease has the same version as the lease. Negate the versions of tombstones, so
-        // that replication can tell the two apart.
+        // Replication detects changes by comparing version numbers. An expired lease leaves a tombstone with the same
+        // number, so negate the tombstone's number to make the change visible.
         this.definition = TableDefinition.of(
                 "leases",
                 messages,
@@ -151,9 +152,10 @@ final class LeaseStorage implements TableStorage<LeaseEntry> {
     }
 
     /**
-     * Saves the leases, normally with their full lifetimes.
+     * Saves the leases to disk.
      *
-     * @param last true at shutdown, to save the remaining lifetimes instead
+     * @param last true for the final write at shutdown, which saves each lease's remaining time. Earlier writes save
+     *     its full duration, so that a crash cannot shorten a lease that was renewed after the write
      */
     void write(boolean last) {
         long now = worker.nanoTime();

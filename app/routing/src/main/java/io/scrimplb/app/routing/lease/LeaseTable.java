@@ -45,8 +45,8 @@ final class LeaseTable {
      */
     static final int MAX_CHARS = 2_700_000;
     /**
-     * The application heap budget is divided by this value to get the character limit for leases. At about 4 bytes per
-     * character, leases can use 1/8 of the budget.
+     * We allow one character of encoded leases for this many bytes of the heap budget for applications. A character
+     * really costs about 4 bytes, so leases can take up to an eighth of that budget.
      */
     private static final int HEAP_BYTES_PER_CHAR = 32;
     /** Maximum number of tombstones. The oldest are evicted first. */
@@ -118,8 +118,8 @@ final class LeaseTable {
     }
 
     /**
-     * Returns whether the table has changed in a way that needs saving, and clears that flag. A renewal with the same
-     * duration does not need saving.
+     * Returns whether the table has changed in a way that needs saving since the last call. Merely renewing a lease
+     * does not count, unless its duration changes.
      */
     boolean takeUnsaved() {
         boolean result = unsaved;
@@ -176,8 +176,8 @@ final class LeaseTable {
     }
 
     /**
-     * Returns the leases to save, up to a total of {@link #MAX_CHARS}. The table can exceed that size after a network
-     * partition, in which case the largest leases are omitted.
+     * Returns the leases to save, omitting the largest ones if their total size exceeds {@link #MAX_CHARS}. That can
+     * happen when both sides of a network partition have granted leases and their tables are then merged.
      */
     List<Lease> toSave() {
         List<Lease> shortest = new ArrayList<>(leases.values());
@@ -227,8 +227,9 @@ final class LeaseTable {
         if (known == null ? leases.size() < 2 * MAX_LEASES : other.version() > known.version()) {
             put(other);
         } else if (known != null && other.version() == known.version() && other.endNanos() - known.endNanos() < 0) {
-            // We already have this version of the lease. Keep the earlier of the two expiry times, because network
-            // delay can only make a received expiry time too late.
+            // We already have this version of the lease, but with a later expiry time. Peers send the time remaining,
+            // so any network delay pushes the computed expiry back. The earlier time is therefore the more accurate
+            // one.
             leases.put(
                     other.id(),
                     new Lease(known.endpoint(), known.length(), known.version(), known.by(), other.endNanos()));
@@ -292,8 +293,8 @@ final class LeaseTable {
         chars.remove(id);
         Lease over = leases.remove(id);
         if (over != null) {
-            // A tombstone with a higher version means that the lease was ended explicitly. Expiry leaves the version
-            // unchanged.
+            // Report whether the lease was ended on request or simply expired. Only ending it on request increases its
+            // version.
             changes.ended(id, tombstone.version() > over.version());
         }
         unsaved = true;

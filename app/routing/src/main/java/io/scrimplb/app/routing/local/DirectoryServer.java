@@ -20,8 +20,8 @@ public interface DirectoryServer extends Responder, AutoCloseable {
     }
 
     /**
-     * Returns whether the disk or php-fpm is not responding. This can happen even if {@link #checkPaths} has found
-     * nothing wrong. Does not block.
+     * Returns whether the disk or php-fpm has stopped responding. Use this in addition to {@link #checkPaths}, which
+     * checks only the paths. Does not block.
      */
     boolean isFailing();
 

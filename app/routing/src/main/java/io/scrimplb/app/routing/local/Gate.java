@@ -51,8 +51,9 @@ final class Gate {
     private static final int MAX_STRANGERS = 64;
 
     /**
-     * The final delay when rechecking whether a connection comes from a load balancer. The delay starts at 1 ms and
-     * doubles each time. A connection that fails all checks is closed after about four seconds.
+     * A connection from an unknown source is checked repeatedly, in case it comes from a load balancer that has just
+     * joined. The delay between checks doubles from 1 ms up to this value. If the last check fails too, after about
+     * four seconds in total, the connection is closed.
      */
     private static final long LAST_PAUSE_MILLIS = 2_048;
 

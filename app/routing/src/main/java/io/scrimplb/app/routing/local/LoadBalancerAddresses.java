@@ -52,8 +52,8 @@ public final class LoadBalancerAddresses {
     }
 
     /**
-     * Sets the current load balancers' addresses. An empty set is ignored, because load balancers may keep sending
-     * requests after we lose contact with them.
+     * Sets the addresses of the load balancers that are now in the cluster. If the set is empty, the previous addresses
+     * are kept: this backend may merely have lost contact with load balancers that are still sending it requests.
      */
     public synchronized void follow(Set<InetAddress> now) {
         if (!now.isEmpty() && !now.equals(present)) {
@@ -65,8 +65,9 @@ public final class LoadBalancerAddresses {
     /**
      * Returns whether a connection comes from a load balancer and may be accepted.
      *
-     * <p>A backend with tunnels rejects all connections to its public addresses. Otherwise another member could
-     * announce this backend's port as its own, and reach it through a load balancer.
+     * <p>If this backend has tunnels, load balancers have no need to connect to its public addresses, so such
+     * connections are rejected. They could be the work of another member that has announced this backend's address and
+     * port as its own, in order to reach the port through a load balancer.
      *
      * @param from the remote address
      * @param to the local address
@@ -80,8 +81,8 @@ public final class LoadBalancerAddresses {
         if (present.contains(from) || absent.containsKey(from)) {
             return true;
         }
-        // If a load balancer runs on this machine, admit local connections too. A connection is local if it comes from
-        // 127.0.0.1, or if its source and destination addresses are equal.
+        // A load balancer on this machine may connect from a local address other than the one we know it by. So if
+        // there is one, admit connections that come from 127.0.0.1 or from the destination address itself.
         boolean fromThisMachine = from.equals(to) || from.getHostAddress().equals("127.0.0.1");
         return fromThisMachine
                 && Stream.concat(present.stream(), absent.keySet().stream())

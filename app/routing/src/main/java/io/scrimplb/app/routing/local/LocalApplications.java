@@ -28,8 +28,8 @@ public final class LocalApplications implements Feature, LocalEndpoint.Finder {
     @FunctionalInterface
     public interface Admission {
         /**
-         * Returns whether to accept a connection. Must not block. If the result is false, the call is retried for a few
-         * seconds.
+         * Returns whether a connection may be accepted now. Must not block. A result of false is not final: the caller
+         * keeps asking for a few seconds before it rejects the connection.
          */
         boolean admits(InetSocketAddress from, InetSocketAddress to);
     }
@@ -46,8 +46,8 @@ public final class LocalApplications implements Feature, LocalEndpoint.Finder {
     private boolean closed;
 
     /**
-     * @param admission decides who may connect over TCP. If it is empty, no port listens, and only the proxy and the
-     *     tunnels of this process can reach the applications
+     * @param admission decides which TCP connections to accept. Pass an empty Optional to disable listening; the
+     *     applications can then be reached only through this process's own proxy and tunnels
      * @param state the directory for temporary files, or empty to use the system default
      */
     public LocalApplications(
@@ -148,8 +148,8 @@ public final class LocalApplications implements Feature, LocalEndpoint.Finder {
     }
 
     /**
-     * Does nothing. The ports must stay open after a handover so that requests in flight can finish. The new process
-     * uses different ports.
+     * Does nothing, because a process that replaces this one opens its own ports and does not need ours. Ours stay open
+     * so that requests in flight can finish.
      */
     @Override
     public void release() {}

@@ -10,9 +10,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The port number that identifies a directory or Unix socket in announcements, routes and tunnels. The number is
- * reserved in the kernel, so that no other application on this machine can have it. The port accepts connections only
- * if load balancers may connect without a tunnel. Thread-safe.
+ * A TCP port that stands in for a directory or Unix socket, because announcements, routes and tunnels identify
+ * endpoints by port number. The port is always bound, so that no other program on this machine can take the number. It
+ * also listens if load balancers may connect directly; tunnels need only the number. Thread-safe.
  */
 final class LocalPort {
     private static final String LOOPBACK = "127.0.0.1";
@@ -48,10 +48,11 @@ final class LocalPort {
     }
 
     /**
-     * Starts or stops listening. The port of a stopped application refuses connections, so that load balancers can safely
-     * send their requests elsewhere. Established connections stay open.
+     * Starts or stops listening, without closing established connections. The port should not listen while the
+     * application is stopped: a refused connection tells a load balancer that its request was not processed and can
+     * safely be sent elsewhere.
      *
-     * @param failed called if the port cannot accept connections
+     * @param failed called if an error prevents the port from accepting connections
      */
     synchronized void setListening(boolean wanted, Consumer<Throwable> failed) {
         if (!wanted) {
@@ -68,8 +69,9 @@ final class LocalPort {
     private ServerSocketChannel listen() throws IOException {
         ServerSocketChannel socket = ServerSocketChannel.open();
         try {
-            // Enable SO_REUSEADDR on the reservation just long enough to bind the listener to the same port. If it
-            // stayed enabled, any process could take the port while nothing is listening.
+            // The "reservation" socket is already bound to this port, so the listener can bind to it only if both have
+            // SO_REUSEADDR. Turn the option off again afterwards, or any other process could bind the port in the same
+            // way while we are not listening.
             reservation.setReuseAddress(true);
             try {
                 return socket.setOption(StandardSocketOptions.SO_REUSEADDR, true)

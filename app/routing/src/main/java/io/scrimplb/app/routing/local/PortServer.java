@@ -74,7 +74,8 @@ final class PortServer {
                     @Override
                     protected void initChannel(Channel connection) {
                         EventLoops.limitBuffers(connection);
-                        // Use a separate task, so that the connection is always active by the time it is served.
+                        // Netty has not finished activating the channel when it calls initChannel(), so serve the
+                        // connection in a later task.
                         loop.executor()
                                 .execute(() -> gate.enter(application, connection, () -> serve(connection, endpoint)));
                     }
@@ -85,8 +86,8 @@ final class PortServer {
     }
 
     /**
-     * Adds a handler for accept failures. In the pipeline, it must come after Netty's acceptor, which pauses for a
-     * second after a failure.
+     * Adds a handler that reports and consumes accept failures. It must come after Netty's acceptor in the pipeline,
+     * because the acceptor has to see each failure in order to back off for a second.
      */
     private static void reportFailures(Channel channel, Consumer<Throwable> failed) {
         channel.pipeline().addLast(new ChannelInboundHandlerAdapter() {

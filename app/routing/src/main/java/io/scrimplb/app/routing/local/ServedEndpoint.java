@@ -5,7 +5,10 @@ import io.scrimplb.proxy.filter.Responder;
 import io.scrimplb.proxy.spec.LocalEndpoint;
 import java.util.Optional;
 
-/** A directory or Unix socket that this process serves, together with the state of its paths. Thread-safe. */
+/**
+ * A directory or Unix socket that this process serves as an endpoint. It can also report whether the directory or
+ * socket is usable. Thread-safe.
+ */
 interface ServedEndpoint extends LocalEndpoint {
     /** Checks the paths that the application needs, and returns any problem found. Blocks while the disk hangs. */
     Optional<Problem> checkPaths();
@@ -15,7 +18,10 @@ interface ServedEndpoint extends LocalEndpoint {
         return false;
     }
 
-    /** Returns whether the application is known not to respond, even if its paths exist. */
+    /**
+     * Returns whether the application has been found to be unresponsive. This can be true even if {@code checkPaths()}
+     * finds nothing wrong, for example when a socket file exists but nothing listens on it.
+     */
     boolean isFailing();
 
     /** Returns why recent requests have failed. */

@@ -51,8 +51,8 @@ final class ServedTargets implements LocalEndpoint.Finder {
     private static final Duration STOPPED_INTERVAL = Duration.ofMillis(100);
 
     /**
-     * How long to wait for one path check before starting the next check on another thread. Unless a disk is slow, one
-     * thread is enough for all checks.
+     * Paths are normally checked one after another, so that a single thread is enough. If a check takes longer than
+     * this, for example on a slow disk, it is left running and the next check starts on another thread.
      */
     private static final long CHECK_WAIT_MILLIS = 50;
 
@@ -69,7 +69,10 @@ final class ServedTargets implements LocalEndpoint.Finder {
 
     private final Map<Served, Target> current = new ConcurrentHashMap<>();
 
-    /** All targets by port number, including old targets that are about to close. */
+    /**
+     * The open directories and Unix sockets, keyed by the port number assigned to each. Unlike {@code current}, this
+     * map also includes those that have been retired but not yet closed.
+     */
     private final Map<Integer, Target> open = new ConcurrentHashMap<>();
 
     /** Maps the address of each open directory or socket to its display name. */
@@ -83,8 +86,9 @@ final class ServedTargets implements LocalEndpoint.Finder {
     }
 
     /**
-     * Returns the port number of each target. An application gets a new number whenever its directory or socket changes.
-     * Otherwise an outdated route could reach the new target with the old filters.
+     * Serves the given directories and sockets, and returns the port number of each. An application gets a new port
+     * whenever its directory or socket changes. If the port stayed the same, a load balancer that has not yet learned
+     * of the change would serve the new content under the old access filters.
      */
     Map<Served, Integer> serve(Set<Served> targets) {
         Map<Served, Integer> numbers = new HashMap<>();
@@ -139,7 +143,8 @@ final class ServedTargets implements LocalEndpoint.Finder {
     }
 
     /**
-     * Examines the directories one after another. The remaining time is divided among the directories that are left.
+     * Checks the served directories for problems, one after another. The whole run is limited to {@code
+     * EXAMINATION_TIME}. Each directory gets a share of the time that is left, so a slow one cannot use it all.
      */
     List<Problem> examine() {
         long end = System.nanoTime() + EXAMINATION_TIME.toNanos();
@@ -186,8 +191,8 @@ final class ServedTargets implements LocalEndpoint.Finder {
         private volatile boolean faulty;
 
         /**
-         * Whether the application was deliberately stopped or still starting at the last check. If so, failures are
-         * ignored until the next check.
+         * Whether the last check found the application deliberately stopped or still starting. Errors are expected in
+         * those states, so the target is not reported as failing while this is true.
          */
         private volatile boolean excused;
 

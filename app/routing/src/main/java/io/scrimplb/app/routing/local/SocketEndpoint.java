@@ -138,8 +138,8 @@ final class SocketEndpoint implements ServedEndpoint, UnixEndpoint {
     }
 
     /**
-     * Checks the socket. Test connections may clutter the application's log, so one is made only if the application
-     * appears to have stopped.
+     * Checks the socket file. If the application is marked as stopped, also connects to see whether it is back. A
+     * running application gets no test connections, since they may clutter its log.
      */
     @Override
     public Optional<Problem> checkPaths() {

@@ -1,8 +1,10 @@
 /**
- * Turns directories and Unix sockets into endpoints, so that balancing, health checks and rollouts need no special
- * handling. The proxy and the tunnels of this process call a directory's responder and dial a socket directly. A TCP
- * port listens only for load balancers that connect without a tunnel. The {@code files} module provides the directory
- * server through {@link DirectoryServers}.
+ * Makes directories and Unix sockets look like ordinary endpoints, so that balancing, health checks and rollouts need
+ * no special handling.
+ *
+ * <p>Requests from this process's own proxy or tunnels go straight to the directory server or Unix socket. A load
+ * balancer that connects without a tunnel needs a TCP port, so one is opened for that case only. The {@code files}
+ * module provides the directory server through {@link DirectoryServers}.
  */
 @NullMarked
 package io.scrimplb.app.routing.local;

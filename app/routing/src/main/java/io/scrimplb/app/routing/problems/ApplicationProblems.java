@@ -24,15 +24,19 @@ import org.jspecify.annotations.Nullable;
 
 /** Determines which applications are down or degraded, and why. Not thread-safe. */
 final class ApplicationProblems {
-    /** How long to keep reporting an expired application as down, unless its machine rejoins the cluster first. */
+    /**
+     * If a machine stays disconnected, the registry eventually drops its applications. They are still reported as down
+     * for this long afterwards, or until the machine rejoins.
+     */
     static final Duration MISSED_FOR = Duration.ofDays(1);
 
     /** Maximum number of endpoints listed per application. */
     private static final int MAX_NAMED = 3;
 
     /**
-     * An application without endpoints eventually expires. If it disappears more than 30 seconds before its expiry
-     * time, we assume that it was removed on purpose.
+     * The margin for telling expiry from deliberate removal. The registry drops an application when it has had no
+     * endpoints for a set time. If the application disappears earlier than that by more than this margin, we assume
+     * that someone removed it.
      */
     private static final Duration NEAR = Duration.ofSeconds(30);
 
@@ -48,8 +52,8 @@ final class ApplicationProblems {
      * An application that has lost all its endpoints.
      *
      * @param machine the machine that last ran the application, or empty if unknown
-     * @param invited whether the machine joined by invitation. If an invited machine disappears from {@code Machines},
-     *     its access has been revoked
+     * @param invited whether the machine joined by invitation. Such a machine stays in {@code Machines} even while
+     *     disconnected, until its access is revoked. The outage is no longer reported after that
      */
     private record Lost(String machine, String tenant, Instant forgottenAt, boolean invited) {}
 
@@ -64,11 +68,13 @@ final class ApplicationProblems {
     private final Map<String, List<Problem>> explanations = new HashMap<>();
 
     /**
-     * Records a problem that may explain why an application has no endpoint, such as an invalid container label. Call
-     * this before {@link #of}.
+     * Records a problem that may explain why an application has no endpoint, such as an invalid container label. The
+     * problem is ignored if the application last ran on a different machine, or if enough causes have been recorded
+     * already. Call this before {@link #of}.
      *
      * @param machine the machine that has the problem
-     * @return whether the problem will be shown as the cause of the outage. If so, the caller need not list it
+     * @return true if the problem was recorded. It then appears in the report of the outage, so the caller need not
+     *     list it separately
      */
     boolean explain(String application, String machine, Problem problem) {
         Lost known = lost.get(application);
@@ -221,10 +227,9 @@ final class ApplicationProblems {
     }
 
     /**
-     * Completes the problem list, after {@link #of} has been called for every registered application.
-     *
-     * <p>If a machine stays disconnected, its applications expire from the registry. This method keeps reporting those
-     * applications as down.
+     * Reports the applications that have expired from the registry because their machine stayed disconnected. Their
+     * outage would otherwise vanish from the problem list. Call this after calling {@link #of} for every application
+     * that is still registered.
      *
      * @param all the registered applications
      * @param forgotten receives a tenant name and a problem for each expired application

@@ -36,9 +36,9 @@ final class EndpointFindings {
     private static final Pattern PATH = Pattern.compile("(unix:)?/[\\w./-]{0,100}");
 
     /**
-     * How long to keep showing an endpoint's failure after its backend stops reporting. A backend that is leaving or
-     * unreachable falls silent, which must not be mistaken for a recovery. The time is limited in case the endpoint
-     * does recover.
+     * How long to keep showing an endpoint as failing after its backend has left or become unreachable. The backend's
+     * failure reports stop at that point, but this does not mean that the endpoint has recovered. Nor would a real
+     * recovery be reported, hence the time limit.
      */
     private static final Duration FAILURE_RETENTION = Duration.ofSeconds(30);
 
@@ -67,9 +67,11 @@ final class EndpointFindings {
     record Failure(Problem cause, Instant since, Instant lastSeen) {}
 
     /**
+     * Starts a new evaluation of which endpoints are failing, and why.
+     *
      * @param ofProxy the failures that the proxy has detected; see {@link EndpointProblems#causes}
-     * @param ofWatch returns a problem if this load balancer's probes find nothing listening at an endpoint
-     * @param before the failures found by the previous evaluation; see {@link #failures}
+     * @param ofWatch given an endpoint, returns a problem if this load balancer's probes found nothing listening there
+     * @param before the result of {@link #failures} from the previous evaluation
      */
     EndpointFindings(
             List<MemberStatus> all,
@@ -126,8 +128,8 @@ final class EndpointFindings {
         if (status.isUdp() && away && endpoint.isInTunnel()) {
             silent = RoutingProblem.ENDPOINT_TUNNEL_GONE.about(application, named.label());
         }
-        // If the member is behind a NAT, fixing the listen address would not make the application reachable. Report the
-        // NAT as the cause instead.
+        // The application listens on the wrong address. If its machine is also behind a NAT, fixing that would not make
+        // it reachable, so report the NAT as the cause instead.
         if (member != null && silent != null && silent.is(RoutingProblem.WRONG_LISTEN_ADDRESS)) {
             silent = reported.nat(member).orElse(silent);
         }
@@ -194,20 +196,21 @@ final class EndpointFindings {
 
     /** Returns the problems of a member that are not already shown with an application. */
     List<MemberProblems.Entry> rest(MemberStatus member) {
-        // Skip endpoint problems. Either they are already shown next to the endpoint, or the endpoint was rejected and
-        // they no longer matter.
+        // Skip problems that concern a particular endpoint. If the load balancer accepted that endpoint, they are
+        // already shown next to it. If not, the endpoint is unused and its problems do not matter.
         return reported.of(member).problems().stream()
                 .filter(entry -> entry.endpoint().isEmpty() && !placed.contains(Map.entry(member.handle(), entry)))
                 .toList();
     }
 
     /**
-     * Moves a problem from an application file to the application itself, so that the application does not look
-     * healthy. Other problems are returned unchanged.
+     * If a problem concerns an application's definition file, returns a copy that concerns the application itself. The
+     * application would otherwise be shown as having no problems.
      *
-     * <p>The problem is moved only if the reporting member runs the application and has operator rights.
+     * <p>This applies only if the reporting member runs that application and has operator rights. In all other cases,
+     * the problem is returned unchanged.
      *
-     * @param said the problem's original subject
+     * @param said the subject that the member reported for the problem
      */
     Problem placeFile(MemberStatus member, Subject said, Problem problem) {
         Claims claims = member.claims();

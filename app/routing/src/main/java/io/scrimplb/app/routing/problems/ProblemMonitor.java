@@ -45,19 +45,23 @@ public final class ProblemMonitor {
     /** Maximum number of problems listed per tenant. */
     static final int MAX_OF_TENANT = 50;
 
-    /** How many of the operator's machine names to remember. The names are kept to detect impersonation by tenants. */
+    /**
+     * Maximum number of names to remember for machines that belong to the operator. They are remembered so that a
+     * tenant's machine with the same name cannot hide the fact that one of them is missing.
+     */
     private static final int MAX_HOSTS = 1_000;
 
     /** The problem list, and the applications annotated with the findings about their endpoints. */
     public record Result(List<ApplicationStatus> applications, List<Problem> problems) {}
 
     /**
-     * A snapshot of the input from other components.
+     * A snapshot of the state from which the problem list is built.
      *
-     * @param applications the applications, including the conditions reported by the proxy
+     * @param applications the applications, including what the proxy has reported about them
      * @param causes the result of {@link EndpointProblems#causes}
-     * @param listed the problems of all features
-     * @param absent the names of invited machines that are currently disconnected, excluding revoked machines
+     * @param listed the problems that the load balancer's features have already reported
+     * @param absent the names of machines that were invited to join the cluster but are not connected now. Machines
+     *     whose access has been revoked are left out
      */
     public record State(
             List<MemberStatus> members,
@@ -79,8 +83,8 @@ public final class ProblemMonitor {
     private final PortWatch<Watched> unattended = new PortWatch<>(Watched::place, false);
 
     /**
-     * Detects endpoints that are blocked by a firewall or NAT. Probing stops after the first success, because members
-     * report later application failures themselves.
+     * Probes the endpoints that cluster members announce, to detect a firewall or NAT in the way. One successful probe
+     * per endpoint is enough. If the application fails later, the member that hosts it reports that.
      */
     private final PortWatch<Watched> ways = new PortWatch<>(Watched::place, true);
 
@@ -160,8 +164,8 @@ public final class ProblemMonitor {
         state.certificates().forEach(certificate -> certificate.fault().ifPresent(all::add));
 
         if (all.stream().anyMatch(one -> one.subject().kind().equals("certificate") && one.isError())) {
-            // Falling back to a self-signed certificate is only a symptom of the certificate error. Report the fallback
-            // as a warning, so that the error is listed first.
+            // When a certificate is unusable, the self-signed one is served instead, which is reported as a second
+            // problem. Downgrade that problem to a warning, so that the root cause is listed first.
             all.replaceAll(
                     one -> one.state().equals(Problem.SELF_SIGNED) ? one.withSeverity(Problem.Severity.WARNING) : one);
         }
@@ -196,7 +200,8 @@ public final class ProblemMonitor {
     }
 
     /**
-     * Returns the display name for each member handle and tunnel address. Omits addresses that already have a label.
+     * Maps internal identifiers, namely member handles and synthetic tunnel addresses, to names that users recognize.
+     * Addresses that the {@code labels} function already translates are left out.
      */
     private Map<String, String> displayNames(State state) {
         Map<String, String> names = new HashMap<>();
@@ -226,10 +231,9 @@ public final class ProblemMonitor {
     }
 
     /**
-     * If the problem is about blocked paths, adds a note that the container engine on {@code machine} is down.
-     *
-     * <p>Paths are blocked when their application disappears. The problem's hint suggests removing the application, but
-     * the application may return when the engine recovers.
+     * If the problem reports paths that are blocked because their application has disappeared, adds a note that the
+     * container engine on {@code machine} is down. Without the note, the operator might follow the problem's hint and
+     * remove an application that would return once the engine recovers.
      */
     private static Problem blamingEngine(Problem problem, String machine) {
         return problem.state().equals(Problem.CLOSED)
@@ -239,8 +243,9 @@ public final class ProblemMonitor {
     }
 
     /**
-     * Returns whether a machine's problem should be omitted from the top-level problem list. Two kinds are omitted:
-     * problems that are shown as the cause of an application's outage, and stopped containers.
+     * Returns whether a problem reported by a machine should be left out of the top-level problem list. If the problem
+     * explains why an application has no endpoints, it is shown as the cause of that outage instead. Reports of stopped
+     * containers are left out too.
      */
     private boolean isOnlyACause(Problem problem, String machine, Map<String, List<Judged>> endpoints) {
         String application = problem.argument(Problem.APPLICATION);
@@ -304,8 +309,9 @@ public final class ProblemMonitor {
                         .filter(entry -> !here || !isAmong(entry, state.listed()))
                         .map(entry -> reported.toProblem(member, entry))
                         .forEach(problem -> {
-                            // A tenant's report must never be shown as the reason why an operator's application is
-                            // failing.
+                            // isOnlyACause() may record the problem as the cause of an application's outage. For a
+                            // tenant, pass no applications, so that a tenant cannot plant an explanation on one of the
+                            // operator's applications.
                             if (!isOnlyACause(
                                     problem, member.host(), ReportedProblems.isTenant(member) ? Map.of() : endpoints)) {
                                 to.add(
@@ -375,8 +381,8 @@ public final class ProblemMonitor {
     }
 
     /**
-     * Returns whether a problem should be hidden because an operator expects it. That is the case for a failing
-     * application in maintenance mode, and for a missing member that was drained or disabled.
+     * Returns whether to hide a problem because the operator expects it. An application is expected to fail while it is
+     * in maintenance mode. A member is expected to be missing after the operator has drained or disabled it.
      */
     private static boolean isWanted(Problem problem, SharedConfig shared, Instant now) {
         String name = problem.subject().name();

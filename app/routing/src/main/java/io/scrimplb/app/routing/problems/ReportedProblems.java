@@ -31,8 +31,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores the problems that members report about their own machines. A member cannot blame other members, because the
- * load balancer writes each problem's subject and summary. Thread-safe.
+ * Stores the problems that cluster members report about their own machines. The load balancer attributes each problem
+ * to the machine that sent it, so that one member cannot make another appear faulty. Thread-safe.
  */
 public final class ReportedProblems implements MembershipEvents {
     /** Maximum total size of one tenant's reports in characters. A report that exceeds the limit is dropped. */
@@ -66,7 +66,7 @@ public final class ReportedProblems implements MembershipEvents {
      */
     private final Queue<ProblemCode.Catalogue> unread = new ArrayDeque<>();
 
-    /** The problem codes of the catalogues that have been read so far, by ID. */
+    /** The problem codes by ID. The codes of each module are added lazily from {@code unread}. */
     private final Map<String, ProblemCode> codes = new HashMap<>();
 
     public synchronized void addCatalogue(ProblemCode.Catalogue catalogue) {
@@ -85,8 +85,8 @@ public final class ReportedProblems implements MembershipEvents {
     }
 
     /**
-     * Converts a member's report to a problem. The message template is looked up locally by problem code. The member
-     * supplies only the subject and the template's arguments.
+     * Converts a member's report to a problem. The report contains no finished message, but a problem code, a subject
+     * and arguments. We build the message from our own template for that code.
      */
     Problem toProblem(MemberStatus member, MemberProblems.Entry entry) {
         ProblemCode code = find(entry.code());
@@ -103,8 +103,8 @@ public final class ReportedProblems implements MembershipEvents {
     }
 
     /**
-     * Returns the problem code with the given ID, or null if no module defines it. Each catalogue is indexed only once,
-     * so a member cannot cause repeated searches by inventing IDs.
+     * Returns the problem code with the given ID, or null if no module defines it. Each module's codes are loaded into
+     * a map at most once, so lookups stay cheap even if a member keeps sending unknown IDs.
      */
     private synchronized @Nullable ProblemCode find(String id) {
         if (codes.isEmpty()) {
@@ -200,8 +200,9 @@ public final class ReportedProblems implements MembershipEvents {
     }
 
     /**
-     * Returns the name to show for a member in problem reports. The operator's members are shown by host name. Tenants
-     * are shown by their unique handle, because a tenant could copy another machine's host name.
+     * Returns the name to show for a cluster member in problem reports. If the member belongs to the operator, this is
+     * its host name. Otherwise it is the unique name of its process, because a tenant could choose a host name that
+     * impersonates another machine.
      */
     static String name(MemberStatus member) {
         Claims claims = member.claims();
@@ -224,8 +225,8 @@ public final class ReportedProblems implements MembershipEvents {
                     .about(application, label, report)
                     .withReporter(member.handle());
         }
-        // Only the load balancer may declare a state such as "down". If the member's problem carries a state, show it
-        // merely as the cause of a generic problem.
+        // Some kinds of problem declare an application to be in a state such as "down". That is for the load balancer
+        // to judge, so if a member reports one, show it only as the cause of a generic problem.
         return problem.state().isEmpty()
                 ? problem
                 : RoutingProblem.BACKEND_REPORTS_PROBLEM
@@ -260,8 +261,8 @@ public final class ReportedProblems implements MembershipEvents {
         } else if (reported.state().isEmpty() && reported.code().definition().isAboutMachine()) {
             problem = reported;
         } else {
-            // A member may speak only for its own machine. This problem claims more, so show it under the neutral
-            // summary "<machine> reports a problem".
+            // We trust a member's reports only as far as they concern its own machine. This one could be read as a
+            // statement about something else, so wrap it in the neutral summary "<machine> reports a problem".
             problem = RoutingProblem.BACKEND_REPORTS_PROBLEM
                     .of(reported.object())
                     .withSeverity(reported.severity())

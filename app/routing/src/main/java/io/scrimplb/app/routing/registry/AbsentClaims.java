@@ -10,19 +10,22 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Remembers the priority of route claims while their applications are absent, because a backend or this load balancer
- * is restarting. Not thread-safe.
+ * Lets an application get its routes back after a restart of its backend or of this load balancer. Not thread-safe.
  *
- * <p>Applications that claim the same route form a queue. A returning application regains its position in the queue, so
- * the startup order does not decide who gets the route. Other applications may use the route in the meantime.
+ * <p>Applications that claim the same route form a queue, and the first one gets the route. This class remembers the
+ * position of an application that has disappeared. Another application may use the route meanwhile, but the absent one
+ * regains its position when it returns. The startup order therefore does not decide who gets the route.
  */
 final class AbsentClaims {
-    /** Whether a claim's protocol was in use on its port and host when the claim was recorded. */
+    /**
+     * Applications may claim the same port and host for conflicting protocols, in which case only one protocol is
+     * served. This records whether a claim's protocol was the one being served when the claim was saved.
+     */
     enum Standing {
         HOLDER,
         /**
-         * The claim's protocol was in use only temporarily, while an application that needs another protocol was
-         * absent.
+         * The claim's protocol was being served, but only as a substitute. The port or host belonged to an absent
+         * application that uses a different protocol.
          */
         STAND_IN,
         WAITING
@@ -37,7 +40,8 @@ final class AbsentClaims {
         /** Parses the result of {@link #appendTo}, and throws a runtime exception if the line is damaged. */
         static Entry parse(String line) {
             List<String> fields = List.of(line.split("\t", -1));
-            // Rights are not saved. The claim grants nothing until the application returns with verified rights.
+            // The owner's rights are not saved, so UNLIMITED serves as a placeholder. This is safe, because a restored
+            // claim grants nothing until the application returns and its real rights are verified.
             var claimant = new Claimant(
                     Claimant.Rank.valueOf(fields.get(1)),
                     Long.parseLong(fields.get(2)),
@@ -78,8 +82,9 @@ final class AbsentClaims {
         }
 
         /**
-         * Returns whether the conflicting claim {@code newcomer} permanently replaces this claim. A claim restored from
-         * disk is never replaced during startup, because its application may simply not have been announced yet.
+         * Returns whether this remembered claim must be given up for {@code newcomer}, a conflicting claim. That
+         * requires the same port and an equal or higher rank. A claim restored from disk is kept throughout startup
+         * regardless, to give its application time to be announced.
          */
         boolean yieldsTo(RouteClaim newcomer, Uptime now) {
             return (!restored || now.sinceStart().compareTo(STARTUP) >= 0)
@@ -93,7 +98,10 @@ final class AbsentClaims {
 
     private final Map<String, List<Entry>> byHost = new HashMap<>();
 
-    /** For each protocol and port number, counts the claims of absent applications that were being served there. */
+    /**
+     * The number of remembered claims for each protocol and port number. Counts only claims that held the port when
+     * their application disappeared, not those that were waiting for it.
+     */
     private final Map<Map.Entry<Route.Kind, Integer>, Integer> holders = new HashMap<>();
 
     private int restored;
@@ -170,8 +178,8 @@ final class AbsentClaims {
     }
 
     /**
-     * Returns whether {@code claim} conflicts with an absent application that used the same host and port for a
-     * different protocol.
+     * Returns whether an application that is now absent was using the claim's host and port with a different protocol.
+     * If so, the two will conflict when that application returns.
      */
     boolean holdsAgainst(String host, RouteClaim claim) {
         for (Entry entry : at(host)) {

@@ -78,7 +78,10 @@ record ApplicationCost(int loops) {
         return endpoints(offer) + routes(offer.routes());
     }
 
-    /** Returns the total heap cost in bytes of an application, assuming that no other backend announces it. */
+    /**
+     * Returns the heap bytes needed for an application that one backend announces. This includes the fixed cost of the
+     * application itself, even if another backend has already announced it.
+     */
     long announced(Application application) {
         return application()
                 + endpoint()

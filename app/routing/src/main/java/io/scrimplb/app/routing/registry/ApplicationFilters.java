@@ -19,11 +19,11 @@ final class ApplicationFilters {
     private ApplicationFilters() {}
 
     /**
-     * Returns the filters to use after an application's last backend has left. The previous filters are kept, and the
-     * operator's new protective filters are added.
+     * Returns the filters to use after an application's last backend has left. The previous filters are kept, and any
+     * protective filters that the operator has configured since are added.
      *
-     * <p>A backend's {@code respond} filter is changed to return 503, so that stale content is not served. Simply
-     * removing the filter could expose a blocked path.
+     * <p>A {@code respond} filter returns a fixed response. If the backend defined one, its content may now be stale,
+     * so it is changed to return 503. It cannot simply be removed, because its purpose may be to block a path.
      *
      * @param last the application's previous filters
      * @param ofOperator the operator's current filters for the application
@@ -41,8 +41,8 @@ final class ApplicationFilters {
         Set<String> headers = replacedHeaders(wanted);
         headers.removeAll(replacedHeaders(filters));
         if (!headers.isEmpty()) {
-            // The operator does not want clients to control these headers, so strip them from requests. Strip them
-            // before the other filters run, because those filters may set legitimate values.
+            // The operator's filters overwrite or remove these headers, so values sent by clients must not get through.
+            // Strip them first, so that values set by the other filters survive.
             filters.add(
                     0,
                     new HeadersSpec(new HeaderEditSpec(Map.of(), Map.of(), List.copyOf(headers)), HeaderEditSpec.NONE));

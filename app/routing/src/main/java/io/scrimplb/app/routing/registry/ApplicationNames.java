@@ -15,14 +15,14 @@ import java.util.UUID;
 
 /**
  * Assigns application names that cannot collide between tenants. This matters because settings, versions and metrics
- * are keyed by name.
+ * are keyed by name. All load balancers compute the same names.
  *
- * <p>The operator's applications get plain names, such as {@code blog}. A tenant's applications get a domain or port as
- * a suffix, as in {@code blog@example.com} or {@code db@:5432}. All load balancers compute the same names.
+ * <p>The operator's applications get plain names, such as {@code blog}. A tenant's application gets a domain or port as
+ * a suffix, as in {@code blog@example.com} or {@code db@:5432}, unless it matches an entry in one of the two maps.
  *
- * @param owners the plain names that the operator has reserved for particular tenants
- * @param scaled the autoscaled applications, which also keep their plain names. Each value lists the domains allowed by
- *     the backends' join tokens
+ * @param owners maps a plain name to the tenant for which the operator has reserved it
+ * @param scaled maps the plain name of an autoscaled application to a set of domains. A backend gets that name if its
+ *     join token allows exactly those domains
  */
 public record ApplicationNames(Map<String, ApplicationOwner> owners, Map<String, Set<String>> scaled) {
     /** An instance with no reserved names and no autoscaled applications. */
@@ -37,11 +37,13 @@ public record ApplicationNames(Map<String, ApplicationOwner> owners, Map<String,
     }
 
     /**
-     * Returns the name of a tenant's application.
+     * Returns the name under which a tenant's application is registered. Tenants may choose the same name, so a suffix
+     * normally says where the application is served, as in {@code shop@example.com}. There is no suffix if the name is
+     * reserved for this tenant or the application is autoscaled.
      *
      * @param rights the tenant's rights
-     * @param routes the application's routes that the tenant is allowed to use
-     * @param defaultPort the port that is omitted from names
+     * @param routes those of the application's routes that the tenant is allowed to use
+     * @param defaultPort the port that is omitted from the suffix
      */
     String ofTenant(Application application, Claims rights, RouteSet routes, int defaultPort) {
         String name = UpstreamSpec.localName(application.name());
@@ -58,8 +60,8 @@ public record ApplicationNames(Map<String, ApplicationOwner> owners, Map<String,
                         defaultPort)
                 : place(routes.hosts(), routes.port(), defaultPort);
         String qualified = name + '@' + place;
-        // If the suffix is too long or is an IPv6 address, use the form "name@::hash". Ordinary suffixes never start
-        // with "::", so the two forms cannot collide.
+        // A suffix that is too long or is an IPv6 address would make the name invalid, so replace it with a hash:
+        // "name@::hash". No other suffix starts with "::", so this cannot collide with an unhashed name.
         return ApplicationRules.isQualifiedName(qualified)
                 ? qualified
                 : name + "@::" + UUID.nameUUIDFromBytes(place.getBytes(StandardCharsets.UTF_8));
@@ -69,15 +71,16 @@ public record ApplicationNames(Map<String, ApplicationOwner> owners, Map<String,
      * Returns whether a tenant matches an application's {@code owner} setting. For example, {@code "example.com:8443"}
      * matches a tenant that serves that domain on that port.
      *
-     * <p>A setting without a port normally matches any port. However, if the tenant's token allows all domains, only
-     * the default port matches.
+     * <p>If the setting has no port, a tenant whose token is limited to certain domains may use any port, whereas a
+     * tenant whose token allows every domain must use the default port.
      */
     private static boolean isOwner(ApplicationOwner owner, Claims rights, RouteSet routes, int defaultPort) {
         boolean atPort = owner.port()
                 .map(port -> port == routes.port())
                 .orElse(routes.port() == defaultPort || !rights.allowsDomain(Claims.ANY_DOMAIN));
-        // If the owner setting has no domain, as in ":5432", the tenant must claim the whole port. Merely using the
-        // port is not enough, because tenants with different domains can share a port.
+        // An owner setting without a domain, such as ":5432", matches only a tenant whose routes cover all traffic on
+        // that port. Serving some domains there does not identify a tenant, because several tenants can share a port
+        // that way.
         return atPort && owner.domain().map(routes.hosts()::contains).orElseGet(() -> takesWholePort(routes.hosts()));
     }
 

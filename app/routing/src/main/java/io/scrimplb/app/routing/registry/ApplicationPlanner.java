@@ -61,11 +61,12 @@ final class ApplicationPlanner {
             .flatMap(settings -> settings.health().check());
 
     /**
-     * The upstream, status and problems of one application.
+     * The result of planning one application.
      *
-     * @param upstream null if the application has no routes
-     * @param findings the problems of the application, such as a skipped endpoint or a forbidden domain
-     * @param ownSettings null if the application has no settings of its own
+     * @param upstream the endpoints and forwarding settings for the proxy, or null if the application has no routes
+     * @param findings the application's problems, such as a skipped endpoint or a forbidden domain
+     * @param ownSettings the settings written in the application's definition, without inherited defaults; null if
+     *     there are none
      */
     record Planned(
             RegisteredApplication application,
@@ -86,10 +87,11 @@ final class ApplicationPlanner {
     private final Map<String, EndpointStatus.Origin> origins = new HashMap<>();
 
     /**
-     * Inputs that affect every application, such as the listeners. Any change invalidates all cached results.
+     * Inputs that affect every application, such as the listeners. The previous planner's results can be reused only if
+     * its list equals this one.
      *
-     * <p>The list omits {@code policy}, which is compared separately. It also omits {@code origins}, because machine
-     * names never change.
+     * <p>{@code policy} is compared separately, because a change to it may affect only some applications. {@code
+     * origins} needs no comparison, because it holds only machine names, which never change.
      */
     private final List<Object> commonInputs;
 
@@ -252,8 +254,8 @@ final class ApplicationPlanner {
                 .filters()
                 .orElseGet(() -> ApplicationFilters.remembered(
                         application.lastFilters().orElse(settings.filters()), settings.filters()));
-        // Do not queue requests until the application's filters are known. Filters run before a request is queued, so
-        // the waiting requests would bypass them.
+        // A request passes through the filters only once, before it is queued. So disable queuing while the
+        // application's filters are unknown, or the queued requests would later reach it unfiltered.
         QueueSpec queue = application.lastFilters().isPresent()
                 ? settings.queue()
                 : settings.queue().withoutWaiting();
@@ -261,9 +263,9 @@ final class ApplicationPlanner {
         double scale = weightScale(application.name(), serving);
         for (Offer offer : serving) {
             Branch branch = offer.terms().branch();
-            // A backend may define its own health check, for example because a new release uses a different path. But a
-            // tenant must not replace the operator's check, so only the most trusted backends may override an existing
-            // check.
+            // A backend may define its own health check, for example because a new release uses a different path. If
+            // the application already has a check, only those of its backends with the highest trust may override it.
+            // This keeps a tenant from replacing the operator's check.
             Optional<HealthCheckSpec> ownCheck = offer.terms()
                     .settings()
                     .flatMap(own -> health(own.health(), protocol).check())
@@ -287,9 +289,9 @@ final class ApplicationPlanner {
                         suspected.contains(offer.source())
                                 || (branch != null && branch.state() == Branch.State.DOUBTED),
                         leaving.contains(offer.source()),
-                        // A non-HTTP application cannot show a maintenance page, so maintenance disables its endpoints
-                        // instead. The exception is maintenance with an allow list, because the listed clients still
-                        // need the endpoints.
+                        // A non-HTTP application cannot show a maintenance page, so disable its endpoints during
+                        // maintenance. Do not disable them if the operator has allowed some clients to keep using the
+                        // application.
                         !http
                                         && maintenance
                                                 .filter(spec -> spec.allowed().isEmpty())
@@ -313,9 +315,10 @@ final class ApplicationPlanner {
         if (http) {
             maintenance.ifPresent(spec -> filters.add(afterAccessControl(filters), spec));
         } else {
-            // Remove the default HTTP filters, or the proxy would refuse to serve this non-HTTP application. Keep
-            // "allow" and "deny", which work for any protocol. For TLS passthrough, keep "auth" too, so that a tenant
-            // cannot use passthrough to bypass authentication.
+            // The operator's default filters include HTTP filters, and the proxy refuses to serve a non-HTTP
+            // application that has any. So remove the default filters, except "allow" and "deny", which work for any
+            // protocol. For TLS passthrough, also keep "auth": it is better to refuse the application than to let a
+            // tenant bypass the operator's authentication.
             policy.claims().defaults().settings().filters().stream()
                     .filter(common ->
                             !common.judgesConnections() || (protocol.takesWholePort() && AuthSpec.isAuth(common)))
@@ -340,7 +343,8 @@ final class ApplicationPlanner {
     }
 
     /**
-     * Returns the listener on a port. With HTTP/3, an HTTPS listener also occupies the UDP port with the same number.
+     * Returns the listener on a TCP or UDP port, or null if there is none. If HTTP/3 is enabled, an HTTPS listener is
+     * returned for both its TCP port and the UDP port with the same number.
      */
     private @Nullable ListenerSpec listenerAt(ListenPort port) {
         return policy.claims().tls().http3()
@@ -412,8 +416,8 @@ final class ApplicationPlanner {
     }
 
     /**
-     * Adapts a health check to the protocol. Non-HTTP applications are checked without sending a request, and UDP
-     * applications are not checked.
+     * Adapts a health check to the application's protocol. An HTTP application keeps the check unchanged. For other
+     * protocols over TCP, the check only opens a connection. For UDP, the check is removed.
      */
     static HealthSpec health(HealthSpec wanted, ApplicationProtocol protocol) {
         return wanted.with(wanted.check()
@@ -431,9 +435,10 @@ final class ApplicationPlanner {
     /**
      * Returns the application's connection settings (TLS, PROXY protocol and HSTS).
      *
-     * <p>The HSTS directive {@code includeSubDomains} forces HTTPS on subdomains, which may belong to someone else. To
-     * use the directive, a backend needs the rights to all affected subdomains and must not serve the host {@code *}.
-     * Static backends are exempt from this rule.
+     * <p>The HSTS directive {@code includeSubDomains} forces HTTPS on subdomains, which may belong to someone else. If
+     * a backend announces the directive, it is therefore removed unless the backend may claim all subdomains of the
+     * application's hosts. The catch-all host {@code *} never qualifies. Applications in the load balancer's own
+     * configuration always keep the directive.
      *
      * @param decisive the application definition that supplies the settings
      */

@@ -21,22 +21,20 @@ import org.jspecify.annotations.Nullable;
  * Limits the heap used by announced applications, as estimated by {@link ApplicationCost}. When the budget is used up,
  * new applications are rejected. Not thread-safe.
  *
- * <p>Members with join tokens share 20 % of the application heap. Members with the cluster secret have a separate 60 %,
- * so they cannot be crowded out. The rest is for traffic history, rejected announcements and departed applications.
+ * <p>Trusted members, which hold the cluster secret, share 60% of the budget. Members that joined with a token share a
+ * separate 20%, so they cannot crowd out the trusted ones. The remaining 20% is for traffic history and for remembering
+ * rejected announcements and departed applications.
  */
 final class ApplicationQuota {
-    /**
-     * Maximum number of applications for a member that joined with a token. An application with three endpoints counts
-     * three times.
-     */
+    /** Maximum number of endpoints, summed over all applications, for a member that joined with a token. */
     static final int APPLICATIONS_PER_LIMITED_MEMBER = 100;
     /** Maximum total number of host names for a member that joined with a token. */
     static final int NAMES_PER_LIMITED_MEMBER = 500;
 
     /**
-     * Maximum number of running applications across all tenants, regardless of the heap size. This is a quarter of the
-     * {@link ApplicationTable}. Another quarter is for tenants' recently stopped applications, and the rest is for the
-     * operator.
+     * Maximum number of running applications across all tenants, however large the heap is. The {@link
+     * ApplicationTable} has a fixed capacity: one quarter is for these applications, one quarter for tenants' recently
+     * stopped applications, and half for the applications of the cluster's operator.
      */
     static final int MAX_LIMITED_APPLICATIONS = ApplicationTable.MAX_APPLICATIONS / 4;
 
@@ -55,8 +53,8 @@ final class ApplicationQuota {
      * One member's quota usage.
      *
      * @param rights the rights granted by the member's join token
-     * @param bytes the heap used by the member's endpoints and routes. This excludes the fixed overhead per
-     *     application, because members can share an application
+     * @param bytes the heap used by the member's endpoints and routes. The fixed overhead of each application is added
+     *     separately, so that it counts only once when several members run the application
      * @param applications the names of the member's applications
      */
     private record Use(Claims rights, long bytes, Set<String> applications) {}
@@ -93,16 +91,16 @@ final class ApplicationQuota {
     }
 
     /**
-     * Returns the heap budget in bytes for remembering tenants' applications after their backends have left. The budget
-     * is capped at the cost of {@link #MAX_LIMITED_APPLICATIONS} applications.
+     * Returns how many heap bytes may be used to remember tenants' applications after their backends have left. This is
+     * never more than {@link #MAX_LIMITED_APPLICATIONS} applications with one endpoint each would need.
      */
     long limitedLeftovers() {
         return Math.min(limitedBytes, MAX_LIMITED_APPLICATIONS * (cost.application() + cost.endpoint()));
     }
 
     /**
-     * Returns the heap bytes available for remembering the operator's stopped applications. This is the operator's
-     * unused quota plus 10% of the full quota.
+     * Returns the heap budget in bytes for remembering the operator's applications after they have stopped. The budget
+     * is the unused part of the operator's quota, plus an extra 10% of the quota so that some room is always left.
      */
     long trustedLeftovers() {
         return room(Claims.UNLIMITED) + trustedBytes / 10;
@@ -126,8 +124,8 @@ final class ApplicationQuota {
         Use old = release(source);
         Set<String> paid = applications(rights::equals);
         ToLongFunction<String> itself = name -> paid.contains(name) ? 0 : cost.application();
-        // Reserve the space that each accepted application already uses. One application's growth must not push out
-        // another application.
+        // First set aside the quota that each application used in the member's previous announcement. An application
+        // that has grown can then take only free quota, and cannot push out another.
         Map<String, Long> reserved = new HashMap<>();
         int reservedPlaces = 0;
         for (String name : announced) {
@@ -188,10 +186,9 @@ final class ApplicationQuota {
     }
 
     /**
-     * Returns a predicate that takes an application name and reserves a table slot for it. The predicate returns false
-     * if no slot is available.
-     *
-     * <p>Tenants share {@link #MAX_LIMITED_APPLICATIONS} slots, and no tenant may use more than half.
+     * Returns a predicate that tests whether a tenant may add the named application. All tenants together may have
+     * {@link #MAX_LIMITED_APPLICATIONS} applications, and a single tenant half as many. The predicate is stateful: each
+     * name that it accepts counts towards these limits in later calls.
      */
     private Predicate<String> roomInTable(Claims rights) {
         Set<String> all = applications(other -> !other.unlimited());
@@ -234,8 +231,8 @@ final class ApplicationQuota {
     }
 
     /**
-     * Drops endpoints, and then hosts, until the heap cost of {@code offer} is at most {@code bytes}. Returns null if
-     * even one endpoint with one host does not fit.
+     * Trims an announced application until it needs at most {@code bytes} of heap. Endpoints are dropped first, and
+     * then host names. Returns null if the application does not fit even with one endpoint and one host name.
      */
     private @Nullable Offer within(long bytes, Offer offer, @Nullable Offer before) {
         if (cost.offer(offer) <= bytes) {

@@ -73,8 +73,8 @@ public record ApplicationStatus(
 
     private RolloutStatus withStandIns(List<EndpointStatus> judged) {
         RolloutPlan plan = rollout.plan();
-        // Detect a failover: all endpoints of the active versions are down. Do not count WAITING endpoints as down.
-        // That state may only mean that the proxy has switched versions and our plan is out of date.
+        // Detect a failover, which happens when all endpoints of the active versions are down. A WAITING endpoint gets
+        // no requests, but does not count as down: the proxy may simply have switched versions since our plan was made.
         boolean stopped = plan.versions().size() > 1
                 && judged.stream()
                         .filter(endpoint -> !plan.split().waits(version(endpoint)))

@@ -36,11 +36,11 @@ import org.jspecify.annotations.Nullable;
  */
 final class ApplicationTable {
     /**
-     * The maximum number of applications. Stopped applications count while their routes are reserved. Static backends
-     * have a separate limit.
+     * The maximum number of applications, including stopped applications whose routes are still reserved. Statically
+     * configured applications have a separate limit.
      *
-     * <p>At the limit, stopped applications are evicted in the order in which they stopped. A tenant's application
-     * never displaces an operator's application.
+     * <p>When the table is full, the application that stopped longest ago is forgotten to make room for a new one.
+     * However, an operator's application is never forgotten to make room for a tenant's.
      */
     static final int MAX_APPLICATIONS = 5_000;
 
@@ -87,8 +87,8 @@ final class ApplicationTable {
     }
 
     /**
-     * Copies the previous plan's table, so that changes do not affect that plan. Both tables share the same application
-     * objects.
+     * Creates a copy that can be modified without affecting {@code previous}. The application objects can safely be
+     * shared, because a change replaces them instead of modifying them.
      */
     ApplicationTable(ApplicationTable previous) {
         quota = new ApplicationQuota(previous.quota);
@@ -142,7 +142,8 @@ final class ApplicationTable {
                 }
             }
         } finally {
-            // The changed applications have already claimed their new routes, so store them even after an exception.
+            // Each completed change has already updated the claim table. Store those applications even if a later
+            // change threw, so that the two tables stay consistent.
             changed.forEach(this::store);
         }
         return !changed.isEmpty();
@@ -153,8 +154,9 @@ final class ApplicationTable {
      * conflict.
      */
     void planVersions(RolloutInput input) {
-        // Plan the rollouts twice. The first pass determines which version's filters apply. Endpoints with different
-        // filters are then excluded, and the second pass uses only the remaining endpoints.
+        // Choosing the versions and excluding endpoints depend on each other, so plan twice. The first pass chooses the
+        // version whose filters apply to the application. Endpoints with different filters are then excluded, and the
+        // second pass repeats the choice without them.
         changeEach(applications, application -> {
             RolloutSnapshot latest = input.of(application.name());
             boolean versioned = latest != RolloutSnapshot.NONE || application.rollout() != RolloutSnapshot.NONE;
@@ -170,9 +172,9 @@ final class ApplicationTable {
     }
 
     /**
-     * Keeps an outage from bypassing protective filters, such as a password. When a protected application goes down,
-     * its requests could fall through to an unprotected application or endpoint, called a rival. This method excludes
-     * all rivals in advance.
+     * Keeps requests for a protected application, such as one with a password, from being served without that
+     * protection during an outage. Finds the unprotected applications and endpoints that would take over its requests
+     * ("rivals"), and bars them from doing so.
      */
     void followRivals(Instant now) {
         claims.moveFilesForward();
@@ -194,8 +196,9 @@ final class ApplicationTable {
      */
     void setRules(ClaimPolicy policy, TokenDomains tokens) {
         validator = new OfferValidator(policy, tokens);
-        // Ignore other tenants' tokens when validating blocked paths. Otherwise, issuing a more specific token for a
-        // host would unblock the paths on that host.
+        // A tenant normally loses a host to another tenant whose token names it more specifically. Do not apply that
+        // rule to paths that are blocked to protect a missing application, or merely issuing such a token would unblock
+        // them.
         closed.setValidator(new OfferValidator(policy, TokenDomains.NONE));
     }
 
@@ -213,9 +216,9 @@ final class ApplicationTable {
     }
 
     /**
-     * Returns whether the named application is blocked until someone runs {@code scrimp remove}. This happens to a
-     * protected application when only unprotected endpoints remain; see {@link RegisteredApplication#waitsForRemoval}.
-     * Returns false for an unknown name.
+     * Returns whether the named application is blocked because its remaining endpoints lack the access filters, such as
+     * a password, that it used to have. The operator can lift the block with {@code scrimp remove}; see {@link
+     * RegisteredApplication#waitsForRemoval}. Returns false for an unknown name.
      */
     boolean waitsForRemoval(String name) {
         RegisteredApplication application = applications.get(name);
@@ -278,8 +281,9 @@ final class ApplicationTable {
     }
 
     /**
-     * Keeps the endpoints of backends that have left the cluster. Pass all backends that left in one view change
-     * together, because handling them one at a time could temporarily drop endpoints.
+     * Records that backends have left the cluster. Their endpoints are kept as a fallback, because the applications are
+     * probably still running there. Backends that left at the same time must be passed in one call, or some endpoints
+     * could be dropped temporarily.
      */
     void retain(Set<String> sources) {
         Set<String> names = new TreeSet<>();
@@ -305,8 +309,8 @@ final class ApplicationTable {
     }
 
     /**
-     * Returns the backends that have left the cluster but are still in use. Their endpoints receive requests as long as
-     * they are reachable.
+     * Returns the backends that have left the cluster but whose endpoints are still needed, because no other backend
+     * has taken over their applications. These endpoints receive requests as long as they are reachable.
      */
     Set<String> neededSources() {
         return neededRetained().map(Offer::source).collect(Collectors.toSet());
@@ -385,8 +389,9 @@ final class ApplicationTable {
     }
 
     /**
-     * Registers all applications again under their current names. For example, {@code blog@example.com} may have become
-     * {@code blog}. Routes move to the new names immediately.
+     * Registers all applications again after a policy change that may affect their names. The name of a tenant's
+     * application depends on which hosts it may claim, so {@code blog@example.com} may become {@code blog}. Routes move
+     * to the new names immediately.
      *
      * @param replaceAll resubmits the announcements of all backends, including departed backends
      */
@@ -406,8 +411,10 @@ final class ApplicationTable {
     /**
      * Updates the applications of one source: a backend, a lease or the configuration.
      *
-     * @param mayBeGone the applications to remove if {@code offers} no longer contains them
-     * @param removed tests whether an application was deleted on purpose. If so, its routes are released at once
+     * @param mayBeGone the applications to withdraw if {@code offers} no longer contains them. Their routes normally
+     *     stay reserved in case they return
+     * @param removed tests whether a withdrawn application was deleted on purpose, in which case its routes are
+     *     released at once
      */
     void replace(String source, Set<String> mayBeGone, Map<String, Offer> offers, Predicate<String> removed) {
         refusals.remove(source);
@@ -438,8 +445,8 @@ final class ApplicationTable {
     }
 
     /**
-     * Forgets the operator's stopped applications, oldest first, if they use too much heap. This leaves room for
-     * running applications.
+     * Limits the heap used to remember the operator's applications after they have stopped. If the limit is exceeded,
+     * those that stopped longest ago are forgotten. Tenants' applications have a separate limit.
      */
     private void limitTrustedRemembered() {
         List<RegisteredApplication> latestFirst = leftovers.values().stream()

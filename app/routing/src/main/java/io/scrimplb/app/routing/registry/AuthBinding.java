@@ -80,8 +80,9 @@ final class AuthBinding {
             } else if (!locksOutItsLogin(upstream.name(), filter, auth)) {
                 AuthSpec.Scope scope = scope(upstream.name(), filter, auth);
                 FilterSpec bound = filter.map(same -> auth.in(scope));
-                // If the login service is unknown, protect the whole domain. We cannot tell which identity headers to
-                // strip, so clients could forge them on any unprotected path.
+                // On unprotected paths, the proxy normally strips the identity headers that the login service sets, so
+                // that clients cannot forge them. If the service is unknown, so are those headers. In that case,
+                // protect the whole domain.
                 filters.add(
                         !auth.login().isEmpty() && scope.login().isEmpty() ? AuthSpec.forWholeDomains(bound) : bound);
             }
@@ -90,8 +91,9 @@ final class AuthBinding {
     }
 
     /**
-     * Returns whether an {@code auth} filter would block its own login page. For example, a global filter also applies
-     * to the application that hosts the login service.
+     * Returns whether an {@code auth} filter would require users to be logged in before they can reach the login page.
+     * This can happen if the application {@code name} is itself the filter's login service, for example because the
+     * filter is configured for all applications.
      */
     private boolean locksOutItsLogin(String name, FilterSpec filter, AuthSpec auth) {
         return !(filter instanceof ConditionalSpec conditional
@@ -121,8 +123,9 @@ final class AuthBinding {
     }
 
     /**
-     * Returns whether a tenant's application is protected by the operator's passwords or by one of the operator's
-     * logins.
+     * Returns whether a tenant's application is protected by authentication that the operator controls. This is the
+     * case if one of the application's filters refers to a login that the operator defined, or if the operator added an
+     * auth filter to the application.
      */
     static boolean usesOperatorsLogin(RegistryPolicy policy, String name, List<FilterSpec> filters, Set<String> hosts) {
         List<FilterSpec> withLogin = filters.stream()
@@ -190,8 +193,9 @@ final class AuthBinding {
                 cookies.addAll(login.cookies());
             }
         }
-        // A tenant must not see passwords that are meant for a forward auth service. We do not know that service's user
-        // names, so strip the passwords of all users.
+        // A tenant's application must not see passwords that are meant for someone else. Normally we pick the passwords
+        // to strip by user name. The users of an external (forward) auth service are unknown to us, so if one is in
+        // use, strip every password.
         boolean forwardsPasswords =
                 !tenants.isEmpty() && used.stream().anyMatch(login -> login.kind() instanceof LoginConfig.Forward);
         Set<String> users = forwardsPasswords ? Set.of(AuthGuardSpec.ANY_USER) : foreignUsers(name, tenants);
@@ -226,8 +230,9 @@ final class AuthBinding {
     }
 
     /**
-     * Prevents hash-based balancing on the Authorization header. By watching which endpoint receives a request, a
-     * tenant could learn some bits of the password's hash.
+     * If the policy picks endpoints by hashing the Authorization header, returns one that hashes the client address
+     * instead. The header may hold a password that the tenant must not see. By watching which of its endpoints gets a
+     * request, the tenant could learn some bits of that password's hash.
      */
     private static BalancePolicy blindToPasswords(BalancePolicy policy) {
         if (policy instanceof BalancePolicy.Sticky sticky) {

@@ -14,13 +14,14 @@ import java.util.Optional;
  */
 final class CertificateQuota {
     /**
-     * Maximum number of host names for which one tenant gets certificates. Members with identical token rights count as
-     * one tenant. The value matches the Let's Encrypt limit of 50 certificates per registered domain per week.
+     * Maximum number of host names for which one tenant gets certificates. A tenant consists of all cluster members
+     * whose join tokens grant the same rights. The value matches the Let's Encrypt limit of 50 certificates per
+     * registered domain per week.
      */
     static final int MAX_NAMES_PER_TOKEN = 50;
     /**
-     * Maximum number of certificate names across all tenants. The {@code acme} module can handle twice as many, which
-     * leaves room for the operator's names.
+     * Maximum number of host names for which all tenants together get certificates. This is half of what the {@code
+     * acme} module can manage; the other half is left for the operator's own host names.
      */
     static final int MAX_LIMITED_NAMES = 1_000;
     /**
@@ -59,8 +60,8 @@ final class CertificateQuota {
     }
 
     /**
-     * Tries to add a host name to a tenant's quota. Call this for {@linkplain #has previously granted} names first, and
-     * then for new names.
+     * Counts a host name against a tenant's certificate quota, if there is room. A {@linkplain #has previously granted}
+     * name always succeeds. Callers must pass all such names before any new ones.
      *
      * @param rights identifies the tenant
      * @return whether a certificate may be ordered for the host

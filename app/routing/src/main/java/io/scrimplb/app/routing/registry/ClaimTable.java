@@ -31,7 +31,10 @@ final class ClaimTable {
     private SortedMap<String, List<RouteClaim>> hosts = new TreeMap<>();
     private SortedMap<ListenPort, PortUsage> ports = new TreeMap<>();
     private AbsentClaims absent = new AbsentClaims();
-    /** The backends that have both application files and containers, by handle. */
+    /**
+     * Records which applications are defined in files and which by container labels, because the file wins if both
+     * request the same route. Has one entry for each backend with both kinds, keyed by the backend's handle.
+     */
     private SortedMap<String, FilePriority> filePriorities = new TreeMap<>();
 
     private ClaimPolicy policy;
@@ -117,8 +120,9 @@ final class ClaimTable {
     }
 
     /**
-     * Replaces the application's {@linkplain ClosedPaths closed paths}, without affecting its normal routes. Closed
-     * paths stay blocked while the application is missing.
+     * Replaces the application's claims on {@linkplain ClosedPaths closed paths}, leaving its other claims unchanged. A
+     * closed path is a route with access filters. It is blocked whenever the application is missing, so that an
+     * unprotected application cannot receive its requests.
      */
     void replaceClosed(
             String application, Collection<RouteClaim.Request> before, Collection<RouteClaim.Request> after) {
@@ -139,8 +143,8 @@ final class ClaimTable {
     }
 
     /**
-     * Returns the claims on {@code host}, highest priority first. An absent application is sorted by its original
-     * priority, so that it does not look like a newcomer while its backend restarts.
+     * Returns the claims on {@code host}, highest priority first. If an application is temporarily absent, for example
+     * while its backend restarts, its claims are sorted by the priority they had before it left.
      */
     List<RouteClaim> bySeniority(String host) {
         if (absent.at(host).isEmpty()) {
@@ -166,11 +170,11 @@ final class ClaimTable {
     }
 
     /**
-     * Serializes the claims for {@link #restore}. Even claims without a competitor are saved, because a competitor may
-     * appear while the load balancer is stopped.
+     * Serializes the route claims, so that {@link #restore} can recover their priorities after a restart. A claim is
+     * saved even if no other application wants its route, because another may want it by then.
      *
-     * <p>If space runs out, the operator's claims are saved before tenants' claims. Within each group, claims with a
-     * competitor come first.
+     * <p>The output has a size limit, so the most important claims are written first: the operator's before the
+     * tenants', and within each group, contested claims before uncontested ones.
      */
     String toText() {
         List<List<AbsentClaims.Entry>> groups =
@@ -253,7 +257,11 @@ final class ClaimTable {
         }
     }
 
-    /** @param priority null unless the backend {@code source} has both application files and containers */
+    /**
+     * Records which of a backend's applications are defined in files, and so take priority over its containers.
+     *
+     * @param priority null if the backend does not have both kinds of application
+     */
     void setFilePriority(String source, @Nullable FilePriority priority) {
         if (!Objects.equals(priority, filePriorities.get(source))) {
             unshare();
@@ -275,7 +283,8 @@ final class ClaimTable {
     }
 
     /**
-     * Resolves path conflicts within each backend. An application defined in a file takes priority over a container.
+     * If two applications of one backend claim the same path, prefers the one defined in a file to the one defined by
+     * container labels.
      */
     void moveFilesForward() {
         if (shared) {
@@ -289,8 +298,8 @@ final class ClaimTable {
     }
 
     /**
-     * Resolves protocol conflicts within each backend. An application defined in a file takes priority over a
-     * container. This runs whenever routes are assigned, so that no conflict is left unresolved at a restart.
+     * If two applications of one backend want different protocols on the same port, prefers the one defined in a file
+     * to the one defined by container labels. Runs whenever routes are assigned.
      */
     void preferProtocolsOfFiles() {
         for (FilePriority priority : filePriorities.values()) {
@@ -303,11 +312,12 @@ final class ClaimTable {
     }
 
     /**
-     * Gives applications defined in files precedence over containers that claim the same path on the host. Applies only
-     * if both belong to the same tenant, or both to the operator.
+     * Gives an application defined in a file precedence over a container that claims the same path on the host,
+     * provided that both have the same owner.
      *
-     * <p>Claims for a path form a queue, and the file's claim moves just ahead of the container's. Moving the
-     * container's claim back instead could hand the path to a third application.
+     * <p>Claims for a path form a queue, and the first one gets the path. The file's claim is moved up to just ahead of
+     * the container's. If the container's claim were moved down instead, a third application queued between the two
+     * could end up first.
      */
     private void moveFilesForward(String host, FilePriority priority) {
         for (RouteClaim claim : at(host)) {
@@ -328,7 +338,10 @@ final class ClaimTable {
         }
     }
 
-    /** Changes the priority of some of a claim's paths, by moving them into a new claim. */
+    /**
+     * Splits {@code paths} off from {@code claim} into a new claim with the priority of {@code position}. The remaining
+     * paths keep their priority.
+     */
     private void move(String host, RouteClaim claim, List<String> paths, Claimant position) {
         unshare();
         sequence++;
@@ -354,8 +367,8 @@ final class ClaimTable {
         before.forEach(request -> concerned.addAll(request.routes().hosts()));
         change.requests.forEach(request -> concerned.addAll(request.routes().hosts()));
         concerned.forEach(change::at);
-        // Reassign the ports last. During the update, the application may briefly have no routes, which must not cost
-        // it its port.
+        // Decide who holds each port only after all hosts have been updated. Halfway through, the application may have
+        // lost its old routes without having its new ones yet, and its port could go to another application.
         change.touched.forEach(PortUsage::settle);
         change.replaceAbsentPortHolders();
         change.touched.stream().filter(PortUsage::isEmpty).forEach(port -> ports.remove(port.port()));
@@ -364,7 +377,8 @@ final class ClaimTable {
     /**
      * Applies one application's route changes to the table, host by host.
      *
-     * <p>To save memory, hosts with equal routes share one list. Lists are looked up by identity, because hashing long
+     * <p>To save memory, hosts with the same claims share one list. This class caches the replacement for each old
+     * list, so that those hosts still share a list afterwards. The cache is keyed by identity, because hashing long
      * lists is too slow.
      */
     private final class Change {
@@ -426,8 +440,9 @@ final class ClaimTable {
         }
 
         /**
-         * Records the priority of claims that have lost their endpoints, so that the application can regain it later. A
-         * record is dropped when its routes are no longer reserved.
+         * When an application loses its endpoints, its routes stay reserved for a while. This method records the
+         * priority it had on those routes, so that it regains that priority if it returns. It also removes the records
+         * of routes that are no longer reserved.
          */
         private void recordDepartures(String host, List<RouteClaim> before, List<RouteClaim> after) {
             for (AbsentClaims.Entry entry : absent.at(host)) {
@@ -457,8 +472,9 @@ final class ClaimTable {
         }
 
         /**
-         * Updates the records of absent applications when {@code claim} arrives. A returning application regains its
-         * former position. A new claim may instead replace the absent claims that it conflicts with.
+         * Reconciles {@code claim} with the claims that are remembered for absent applications. If it comes from one of
+         * those applications returning, it takes the place of that application's remembered claim. If it is new, the
+         * remembered claims that must yield to it are discarded.
          */
         private void recordArrival(String host, RouteClaim claim) {
             boolean isNew = claim.claimant().sequence() == sequence;
@@ -481,7 +497,9 @@ final class ClaimTable {
         }
 
         /**
-         * Lets a new application keep a port whose previous users are absent, by discarding their conflicting claims.
+         * Handles a new application that uses a port with a different protocol than the port's former users, which are
+         * now absent. Discards their remembered claims where these must yield, so that they cannot take the port back
+         * when they return.
          */
         void replaceAbsentPortHolders() {
             for (RouteClaim claim : newcomers) {
@@ -514,8 +532,8 @@ final class ClaimTable {
         }
 
         /**
-         * Returns the application's route claims on a host, highest priority first. Older claims win conflicts, so an
-         * unchanged claim keeps its age.
+         * Builds the application's current route claims on a host, highest priority first. A route that the application
+         * has claimed before keeps its original age, which matters because older claims win conflicts.
          *
          * @param own the application's previous claims on this host
          */

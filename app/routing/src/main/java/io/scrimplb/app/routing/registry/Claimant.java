@@ -6,8 +6,8 @@ import java.util.Comparator;
 /**
  * An application that competes for a route. The highest rank wins. Within a rank, the earliest claim wins.
  *
- * <p><em>Promotion</em> moves a claimant just ahead of a competitor by copying the competitor's sequence number. It is
- * used to give application files priority over containers.
+ * <p>As an exception, an application defined in a file takes priority over an earlier one defined by a container. It is
+ * <em>promoted</em>: it takes its competitor's sequence number, and a promoted claimant wins the resulting tie.
  *
  * @param sequence the order in which claims were made; lower is earlier
  * @param rights the rights granted by the backends' join token; unlimited for the operator's machines
@@ -30,13 +30,15 @@ record Claimant(Rank rank, long sequence, String application, Claims rights, lon
         /** The operator's machines: members with the cluster secret, or with a token without limits. */
         TRUSTED,
         /**
-         * An operator's application that has lost all its backends, for example during a restart. Its routes return
-         * 503. The operator's other applications may take over the routes, but tenants may not.
+         * An operator's application that has lost all its backends, for example during a restart. It keeps its routes,
+         * which return 503, so that no tenant can claim them. A running application of the operator ranks higher and
+         * can take them over.
          */
         TRUSTED_REMEMBERED,
         /**
-         * An operator's application that is gone, but whose routes must stay blocked. The block never expires; see
-         * {@link ClosedPaths}.
+         * An operator's access-protected application that is gone. Its routes return 503, so that their requests cannot
+         * fall through to an unprotected application. This lasts until the application is replaced or explicitly
+         * removed; see {@link ClosedPaths}.
          */
         TRUSTED_CLOSED,
         /** A tenant's application. */
@@ -46,7 +48,10 @@ record Claimant(Rank rank, long sequence, String application, Claims rights, lon
          * application outranks it.
          */
         LIMITED_REMEMBERED,
-        /** A tenant's application that is gone, but whose routes must stay blocked; see {@link ClosedPaths}. */
+        /**
+         * A tenant's access-protected application that is gone. Its routes return 503, so that their requests cannot
+         * fall through to an unprotected application; see {@link ClosedPaths}.
+         */
         LIMITED_CLOSED;
 
         boolean limited() {
@@ -63,8 +68,8 @@ record Claimant(Rank rank, long sequence, String application, Claims rights, lon
         }
 
         /**
-         * Returns whether an application keeps its place in line when its rank changes to {@code other}. If not, its
-         * route claims are treated as new.
+         * Returns whether an application's route claims keep their age when its rank changes from this one to {@code
+         * other}. If not, they count as newly made. Age matters because the older claim wins when ranks are equal.
          */
         boolean isLike(Rank other) {
             return this == other || (limited() && other.limited() && !closed() && !other.closed());

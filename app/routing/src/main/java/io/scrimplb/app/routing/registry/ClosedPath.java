@@ -15,25 +15,28 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Remembers the routes of a protected application, such as one that requires a password. If the application disappears,
- * these routes answer 503 so that requests cannot reach another application; see {@link ClosedPaths}. Load balancers
- * save and exchange these records, and the newest record wins. Immutable.
+ * its requests could fall through to an application without that protection, so the routes answer 503 instead; see
+ * {@link ClosedPaths}. Load balancers save and exchange these records, and the newest record wins. Immutable.
  *
  * @param name the name of the application, as in {@link ApplicationNames}
  * @param rights identifies the tenant or operator that runs the application
- * @param places the routes to block. An empty list makes this record a tombstone, which keeps stale copies from
- *     blocking the routes again
+ * @param places the routes to block. A record with no routes is a tombstone: it lifts the block, and overrides older
+ *     records that other load balancers may still have
  * @param stampMillis when the record was written, in milliseconds since 1970
  * @param removed whether the record was written by {@code scrimp remove}
  * @param rivals the applications and endpoints that must not take over the routes; empty in a tombstone
  */
 public record ClosedPath(
         String name, Claims rights, List<Place> places, long stampMillis, boolean removed, Rivals rivals) {
-    /** Storage limits are measured in routes. Every 100 characters of text in a record count as one extra route. */
+    /**
+     * Storage limits measure a record's size by its number of routes. To account for long text, every 100 characters
+     * count as one extra route.
+     */
     private static final int CHARS_PER_ROUTE = 100;
 
     /**
-     * For storage limits, an unparseable domain counts as 50 domains. We cannot tell which site was meant, so paths
-     * must be blocked on all of the owner's sites.
+     * The number of domains that one unparseable domain counts as in storage limits. Such a domain could mean any of
+     * the owner's sites, so its paths are blocked on all of them.
      */
     private static final int DOMAINS_IF_UNKNOWN = 50;
 
@@ -51,16 +54,17 @@ public record ClosedPath(
     }
 
     /**
-     * The port, domains and paths that an application requested.
+     * The port, domains and paths that an application requested. If the application disappears, they determine which
+     * routes are blocked.
      *
-     * <p>The values are stored unvalidated. Each load balancer applies its current policy to them when it computes the
-     * routes to block. For example, it fills in the current default port and drops domains that a tenant's token does
-     * not allow.
+     * <p>The values are stored unvalidated, and each load balancer applies its current policy when it uses them. For
+     * example, it fills in the current default port and drops domains that a tenant's token does not allow.
      *
-     * @param protocol the protocol, with all HTTP variants stored as {@code HTTP}. TCP and UDP routes are never blocked
+     * @param protocol the protocol, with all HTTP variants stored as {@code HTTP}. A TCP or UDP application has its
+     *     port to itself, so nothing needs to be blocked for it
      * @param listenPort the port, or null for the default
      * @param domains the domains, or empty for any host
-     * @param permitted true for a static backend, which may use any port and domain
+     * @param permitted whether any port and domain is allowed, as is the case for a static backend
      */
     public record Place(
             @JsonProperty("tls") ApplicationProtocol protocol,
@@ -72,17 +76,19 @@ public record ClosedPath(
             @JsonProperty(required = true) List<String> paths,
             @JsonProperty("static") boolean permitted) {
         /**
-         * A placeholder that blocks no routes. Some containers, such as raw TCP services, have no routes to block, but
-         * still need a {@code ClosedPath} to remember their protective filters.
+         * A placeholder that blocks no routes. A {@code ClosedPath} also remembers an application's protective filters,
+         * but only if it has at least one place. This place is for containers that have no routes to block, such as raw
+         * TCP services.
          */
         static final Place NOWHERE = new Place(ApplicationProtocol.HTTP, null, List.of(), List.of(), false);
 
         public Place {
             protocol = protocol.isHttp() ? ApplicationProtocol.HTTP : protocol;
             domains = domains.stream().sorted().toList();
-            // Never block "/" without a known domain. If the application has no domains, it is the catch-all, so its
-            // requests cannot fall through to another application. If its domain is unparseable, blocking "/" would
-            // take down all of the owner's sites.
+            // An application's paths are blocked while it is gone, so that its requests cannot fall through to another
+            // application. Leave out "/" in two cases. If the application has no domains, "/" is the catch-all route,
+            // so there is nothing to fall through to. If its domain is unparseable, the paths are blocked on all of the
+            // owner's sites, and "/" would take them all down.
             boolean anyHost = domains.stream().allMatch(Application.UNKNOWN_DOMAIN::equals);
             paths = paths.stream()
                     .filter(path -> !(anyHost && path.equals("/")))
@@ -99,14 +105,18 @@ public record ClosedPath(
                     permitted);
         }
 
-        /** Returns whether another application could receive this application's requests during an outage. */
+        /**
+         * Returns whether requests for these routes could match another application's routes if this application
+         * disappeared.
+         */
         public boolean canFallThrough() {
             return !protocol.takesWholePort() && !paths.isEmpty();
         }
 
         /**
-         * Returns whether one of the domains could not be parsed. We then cannot tell which site was meant, so the
-         * paths (except {@code /}) are blocked on every site of the same tenant or operator.
+         * Returns whether one of the application's domains could not be parsed. Its paths could then belong to any site
+         * of the same owner, so they are blocked on all of those sites. The path {@code /} is exempt, because blocking
+         * it would take the sites down entirely.
          */
         boolean hasUnknownDomain() {
             return domains.contains(Application.UNKNOWN_DOMAIN);
@@ -131,8 +141,9 @@ public record ClosedPath(
     }
 
     /**
-     * Returns how much this record counts towards the storage limits of {@link ClosedPaths}. The result is the number
-     * of domain-path combinations (at least 1), plus a surcharge for long strings.
+     * Returns the size of this record for the storage limits of {@link ClosedPaths}, which are measured in routes. Each
+     * combination of a domain and a path counts as one route, as does every {@code CHARS_PER_ROUTE} characters of text.
+     * The result is at least 1.
      */
     int routes() {
         int routes = 0;

@@ -44,9 +44,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class ClosedPaths {
     /**
-     * Maximum number of routes stored for the operator's applications; see {@link ClosedPath#routes}. At the limit, new
-     * routes are not stored, so they will not be blocked when their application stops. Evicting old routes instead
-     * would unblock them.
+     * Maximum number of routes on the block list for the operator's applications; see {@link ClosedPath#routes}. Routes
+     * beyond the limit are not added, and so will not be blocked when their application stops. We do not evict older
+     * routes to make room, because that could expose a path that is blocked right now.
      */
     static final int MAX_ROUTES_OF_OPERATOR = 5_000;
 
@@ -57,19 +57,18 @@ final class ClosedPaths {
     static final int MAX_ROUTES_OF_TENANTS = 5_000;
 
     /**
-     * The storage limit for tombstones, in the same unit as the route limits above. The oldest tombstones are dropped
-     * first.
-     *
-     * <p>A tombstone records that an application's routes were unblocked. It keeps stale data from blocking them again.
+     * When an application's routes are unblocked, a tombstone is kept so that a peer's stale record cannot block them
+     * again. This is the limit on the total size of the tombstones, as measured by {@code ClosedPath.routes()}. The
+     * oldest are dropped first.
      *
      * <p>Together, the limits in this class keep the saved file within 3 MB.
      */
     static final int MAX_REOPENED = 2_000;
 
     /**
-     * How many leftover container records to keep per tenant or operator. A protected container's filters are
-     * remembered after the container is gone. If no routes are blocked, users cannot see or delete that record, so it
-     * must be pruned automatically.
+     * Maximum number of records to keep, per tenant or operator, for containers that no longer exist. Records that
+     * still block a route do not count, because users can see and delete those. The others are invisible to users and
+     * would accumulate without this limit.
      */
     private static final int MAX_GONE_CONTAINERS = 50;
 
@@ -156,8 +155,9 @@ final class ClosedPaths {
     private final Map<String, List<RouteClaim.Request>> requests = new HashMap<>();
 
     /**
-     * The names of applications with an unparseable domain. The paths of such an application are blocked on all sites
-     * of its tenant or operator. The blocked routes must therefore be recomputed whenever a site is added or removed.
+     * The names of applications whose domain cannot be parsed. We cannot tell on which host to block such an
+     * application's paths, so we block them wherever the same owner serves those paths. That set of hosts changes over
+     * time and must be recomputed.
      */
     private final Set<String> withUnknownDomain = new TreeSet<>();
 
@@ -207,15 +207,17 @@ final class ClosedPaths {
     }
 
     /**
-     * Processes the applications that a backend or other source now announces. The routes of protected or unreadable
-     * applications are stored so that they can be blocked later. The routes of replaced applications are unblocked.
+     * Processes the current announcement of a backend or other source. If an application restricts access, or might do
+     * so because its definition is unreadable, its routes are stored so that they can be blocked when it stops. If an
+     * application replaces a stopped one, the stopped one's routes are unblocked.
      */
     void define(String source, List<Definition> definitions, Instant now) {
         Set<Offered> own = new LinkedHashSet<>();
         for (Definition definition : definitions) {
             if (definition.needsEntry()) {
-                // After a bad edit, a backend announces both the broken definition and the last valid one. If their
-                // routes are the same, the valid definition still serves them, so treat both as readable.
+                // Count an unreadable definition as readable if the same application also has a readable one with the
+                // same routes. This happens after a bad edit: the backend announces the broken definition, but keeps
+                // serving the last valid one.
                 boolean readable = definition.readable()
                         || definitions.stream()
                                 .anyMatch(other -> other.readable()
@@ -255,9 +257,9 @@ final class ClosedPaths {
     }
 
     /**
-     * Unblocks routes after a deployment. Two kinds of route are unblocked: the application's previous routes, and
-     * routes that it takes over from another application of the same owner. A route stays protected while any backend
-     * still announces it.
+     * Removes from the block list the routes that a newly deployed definition supersedes. These are the application's
+     * own previous routes, and the routes that it takes over from another application of the same owner. A route stays
+     * on the list as long as some backend still announces the old definition.
      *
      * <p>Also clears the "removed" flag set by {@code scrimp remove}.
      */
@@ -280,9 +282,9 @@ final class ClosedPaths {
             if (!sameName && !definition.closes() && rivals(key).isWaiting(definition.name())) {
                 continue;
             }
-            // The new application is protected too, so it gets the routes even if we keep the old record. Keep the
-            // record while it excludes other applications. Otherwise, an unprotected application could take the routes
-            // when the new application restarts.
+            // A protected application is replacing one with a different name. Keep the old application's record as long
+            // as it bars a third application from these routes; that one could otherwise take them whenever the
+            // replacement restarts. The record does not bar the replacement itself.
             if (!sameName && definition.closes() && holdsBackOthers(key, definition.name(), hosts)) {
                 continue;
             }
@@ -307,9 +309,9 @@ final class ClosedPaths {
     }
 
     /**
-     * Records which competitors must not take over each protected application's routes; see {@link Rivals}. This must
-     * happen while the application is running. Once it has stopped, a competitor looks just like an intended
-     * replacement.
+     * For each protected application, records the other applications that request its routes, so that they cannot take
+     * over when it stops; see {@link Rivals}. This must be done while it is still running. Afterwards, we could not
+     * tell these competitors from an application that was deployed to replace it.
      */
     void followRivals(Map<String, RegisteredApplication> applications, Instant now) {
         withUnknownDomain.forEach(this::claim);
@@ -329,10 +331,9 @@ final class ClosedPaths {
     }
 
     /**
-     * Returns the competitors that must not take over a container's routes.
-     *
-     * <p>Applications defined in files on the container's machine are left out, because files take priority over
-     * containers. Such an application may have been listed by an older release, or while it ran on another machine.
+     * Returns the entry's list of applications that must not take over its routes, with one correction. An application
+     * defined in a file has priority over a container on the same machine, so it is removed from that container's list.
+     * It may have been added while it ran on another machine, or by an older Scrimp release.
      */
     private Rivals withoutPreferredFiles(ClosedPath entry) {
         Rivals rivals = entry.rivals();
@@ -354,23 +355,25 @@ final class ClosedPaths {
         Rivals rivals = application.withoutSettled(known);
         for (Offer offer : application.offers()) {
             if (!offer.rights().equals(key.rights()) && rivals.isWaiting(key.name())) {
-                // Exclude another tenant's backend. Otherwise it could impose its own filters while the rightful tenant
-                // is offline. The rightful tenant would then be locked out for having different filters.
+                // This backend uses the application's name but belongs to another tenant, so exclude it. Otherwise its
+                // filters could become the application's filters while the owner is offline, and the owner's backends
+                // would be rejected on their return for not matching them.
                 rivals = rivals.withForeign(offer);
             }
         }
         Offer decisive =
                 application.mayHaveRivals() ? application.decisiveOffer().orElse(null) : null;
-        // Record the application's current filters, and exclude endpoints with different filters. If a peer knows a
-        // newer container, our information is stale, so change nothing.
+        // Record the application's current filters, and exclude endpoints with different ones. Skip this if the shared
+        // record already describes a newer container than the one we took the filters from, because our filters are
+        // then the outdated ones.
         return decisive != null && rivals.newerThan(decisive).isEmpty() && isProtected(application.name(), decisive)
                 ? application.withLeftOut(application.withContainersInForce(rivals, decisive), decisive)
                 : rivals;
     }
 
     private boolean isProtected(String name, Offer offer) {
-        // Check this endpoint's own settings too. Several containers can share an application name, and some of them
-        // may lack the protective filters.
+        // It is not enough that the backend announces a protected application of this name. It may run several
+        // containers under that name, some without protective filters, so also check this endpoint's own settings.
         return offered
                         .getOrDefault(offer.isStatic() ? Source.Configuration.handleOf(name) : offer.source(), Set.of())
                         .stream()
@@ -393,8 +396,9 @@ final class ClosedPaths {
     }
 
     /**
-     * Finds the applications that must not take over a protected route, such as a route with a password. Another
-     * protected application may take over if it has the same owner.
+     * Finds the applications that must not take over a route when the protected application on it stops. An application
+     * is protected if it restricts access, for example with a password. A competitor is exempt if it is protected as
+     * well and has the same owner.
      *
      * @param inOrder the applications that request the route, highest priority first
      * @param present the protected applications that are currently announced
@@ -413,8 +417,9 @@ final class ClosedPaths {
                         || (isProtected && !(foreign && other.rank().closed()))) {
                     continue;
                 }
-                // Decide whether to exclude 'other' from this route. If both applications are protected, the earlier
-                // claim wins, even if its application has stopped.
+                // Decide whether 'other' must be kept from taking over this route when the protected application
+                // 'closed' stops. If 'other' is protected too, the route belongs to whichever claimed it first, running
+                // or not, unless the two share their filters.
                 boolean waits = isProtected
                         ? closed.compareTo(other) < 0 && !shareProtection(closed, other, inOrder)
                         : behind || (foreign && !present.contains(key));
@@ -428,11 +433,12 @@ final class ClosedPaths {
     }
 
     /**
-     * Returns whether two tenants run the same application with the same filters. If so, either tenant may take over
-     * from the other.
+     * Returns whether two tenants run the same application with the same filters, so that either may take over from the
+     * other.
      *
-     * <p>We know that the filters are the same in two cases: the operator configured them, or both tenants are serving
-     * the application right now.
+     * <p>The filters are not compared here. They must be the same if the operator has configured them for the
+     * application, or if both tenants are serving it now, since endpoints with different filters are never used
+     * together.
      */
     private boolean shareProtection(Claimant one, Claimant other, List<Claimant> all) {
         List<Key> serving = all.stream()
@@ -457,8 +463,8 @@ final class ClosedPaths {
     }
 
     /**
-     * Returns the applications and endpoints that must not take over from the application {@code name}. If several
-     * tenants use that name, their lists are merged.
+     * Returns the applications and endpoints that must not receive the requests of the access-restricted application
+     * {@code name} if it stops. If several tenants have an application of that name, the result covers all of them.
      */
     Rivals rivals(String name) {
         List<ClosedPath> named = entries.get(name);
@@ -475,9 +481,9 @@ final class ClosedPaths {
         Map<String, Set<Key>> obstacles = new HashMap<>();
         for (ClosedPath entry : all()) {
             for (String rival : entry.rivals().waitingApplications()) {
-                // A competing application may take over the routes in two cases. First, it is also protected and has
-                // the same owner. Second, each application has excluded the other, because load balancers disagreed
-                // about which came first.
+                // Waive the ban on a competitor that is itself protected, if it has the same owner or if the two
+                // applications ban each other. A mutual ban arises when load balancers disagree about which one came
+                // first, and would leave neither able to serve the route.
                 boolean passes = entries.getOrDefault(rival, List.of()).stream()
                         .filter(own -> !own.equals(entry) && !own.places().isEmpty())
                         .anyMatch(own -> own.rights().equals(entry.rights())
@@ -491,8 +497,9 @@ final class ClosedPaths {
     }
 
     /**
-     * Records which routes to block for a backend that has left the cluster. The backend's last known {@code
-     * definitions} may be out of date, so this method never unblocks a route or undoes a {@code scrimp remove}.
+     * Records the protected routes of a backend that has left the cluster, so that they are blocked while nothing
+     * serves them. Its last known {@code definitions} may be out of date, so this method only adds routes, and it skips
+     * applications that were deleted with {@code scrimp remove}.
      */
     void defineAway(List<Definition> definitions, Instant now) {
         definitions.stream()
@@ -501,8 +508,8 @@ final class ClosedPaths {
     }
 
     /**
-     * Records that a backend or lease has withdrawn all its applications. The applications' routes remain stored so
-     * that they can be blocked.
+     * Records that a source, such as a backend, no longer announces any applications. The routes of its protected
+     * applications stay on the block list, so that their requests cannot fall through to another application.
      */
     void withdraw(String source) {
         setOffered(source, Set.of());
@@ -534,14 +541,15 @@ final class ClosedPaths {
     }
 
     /**
-     * Prepares the records that unblock an application's routes for {@code scrimp remove}. Does not store them. A route
-     * stays protected if another backend still has a valid definition for it.
+     * Returns the updated records for {@code scrimp remove}, without storing them. The update takes the application's
+     * routes off the block list, except for routes on which another backend still serves it. It also readmits endpoints
+     * that were excluded for having different filters.
      *
      * @param name the application name from the command line. The operator may name a tenant's application
      * @param rights the rights of the member that runs the command
      * @param withdrawing tests whether the application is being removed from a given backend
-     * @param waitsForRemoval tests whether an application is down because all its endpoints lack the required filters.
-     *     If so, those filters stop being required, even if no route is unblocked
+     * @param waitsForRemoval tests whether an application is down because all its endpoints are excluded. If so, a
+     *     record is returned to readmit them even if no route changes
      */
     List<ClosedPath> removals(
             String name, Claims rights, Predicate<String> withdrawing, Predicate<String> waitsForRemoval, Instant now) {
@@ -565,8 +573,8 @@ final class ClosedPaths {
     }
 
     /**
-     * Returns whether any routes are stored for the application being removed. For some containers, only filters are
-     * stored.
+     * Returns whether the application being removed has any routes on the block list. It can have a record without such
+     * routes, if the record serves only to remember a container's filters.
      */
     boolean closesRoutes(ClosedPath removal) {
         return places(new Key(removal)).stream().anyMatch(Place::canFallThrough);
@@ -597,21 +605,23 @@ final class ClosedPaths {
             if (newer && put(other)) {
                 taken.add(other);
                 if (!other.removed()) {
-                    // The peer's record has replaced ours, but may lack the newest container. Restore what we knew
-                    // about the containers.
+                    // A record also describes the application's newest container. The peer's record has just replaced
+                    // ours, but we may have seen a newer container than the peer has, so merge that information back
+                    // in.
                     setRivals(new Key(other), other.rivals().withContainersOf(before), now)
                             .ifPresent(taken::add);
                 }
             } else if (!newer && !isRemoved(new Key(other))) {
-                // Our record is newer, so keep it. Still add the peer's list of excluded competitors: if we started
-                // after the peer, our list may be incomplete.
+                // Keep our record, since the peer's is not newer, but merge in the peer's list of applications that
+                // must not take over the routes. A peer that has been running longer may know of some that we have
+                // never seen.
                 Key key = new Key(other);
                 setRivals(key, rivals(key).and(other.rivals()), now).ifPresent(taken::add);
             }
         }
         if (!taken.isEmpty()) {
-            // Store the routes of the currently announced applications again. The peer's records may lack some of them,
-            // and routes that exceeded a storage limit earlier may fit now.
+            // The records that we just took from the peer may lack routes that backends currently announce to us, so
+            // add those routes again. This also retries any routes that did not fit within the storage limits before.
             allOffered().stream()
                     .filter(one -> !isRemoved(one.key()))
                     .forEach(one -> close(one.key(), one.place(), now));
@@ -760,10 +770,10 @@ final class ClosedPaths {
     }
 
     /**
-     * Returns the routes to block for {@code place}. If a domain cannot be parsed, the result covers every site that
-     * the user could have intended.
+     * Returns the routes to block for the domains and paths in {@code place}. If a domain cannot be parsed, we do not
+     * know which host was meant, so the paths are blocked on every host where the same owner serves them.
      *
-     * @param rights identifies the tenant or operator whose sites are considered
+     * @param rights identifies the owner, which is a tenant or the operator
      */
     private List<Place> resolve(Place place, Claims rights) {
         if (!place.hasUnknownDomain()) {
@@ -776,8 +786,9 @@ final class ClosedPaths {
     }
 
     /**
-     * Returns the hosts that an unparseable domain might have referred to. A host qualifies if the same owner serves
-     * any of {@code place.paths()} there. The host {@code *} is always included.
+     * Returns the hosts on which to block an application's paths when its domain cannot be parsed. Since the intended
+     * host is unknown, the result has the default host {@code *} and every host on which the same owner serves one of
+     * {@code place.paths()}.
      *
      * @param rights identifies the application's owner: a tenant or the operator
      */

@@ -16,11 +16,12 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The settings for connecting to an application's endpoints. If several backends announce the application, the settings
- * of one backend apply to all endpoints.
+ * The settings for connecting to an application's endpoints. All endpoints of an application share these settings, even
+ * if their backends announced different ones.
  *
- * @param tls how to verify the endpoint's certificate. If it has no server name, the first exact domain is used
- * @param hsts the HSTS header to send, if any
+ * @param tls how to verify an endpoint's certificate. The server name to expect defaults to the application's first
+ *     non-wildcard domain
+ * @param hsts the HSTS header to send to clients, if any
  */
 record ConnectionTerms(EndpointTlsSpec tls, ProxyProtocol proxyProtocol, Optional<HstsSpec> hsts) {
     static final ConnectionTerms DEFAULT =

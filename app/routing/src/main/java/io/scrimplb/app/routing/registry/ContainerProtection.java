@@ -11,28 +11,30 @@ import java.util.stream.Stream;
 /**
  * Remembers the filters and creation time of an application's newest container. Immutable.
  *
- * <p>Older containers are excluded if their filters differ. For example, after a user adds a password, an old container
- * without the password must not take over.
+ * <p>Older containers get no requests if their filters differ. For example, after a user adds a password, an old
+ * container without the password must not take over.
  *
- * <p>Clocks can differ between machines, so a container's age is judged as follows:
+ * <p>Each machine reports creation times by its own clock, which may be wrong, so the load balancer also converts them
+ * to its clock. Another container is compared with the remembered one as follows:
  *
  * <ul>
- * <li>If the load balancer's clock shows it to be clearly older, it is older.
- * <li>If that clock shows it to be clearly newer and it was announced promptly, it is newer.
- * <li>Otherwise, the machines' own clocks decide.
+ * <li>It counts as older if its converted time is more than ten seconds earlier.
+ * <li>It counts as newer if its converted time is more than ten seconds later, and it was announced soon after its
+ * creation.
+ * <li>In all other cases, the unconverted times are compared.
  * </ul>
  *
  * @param createdMillis the creation time by the machine's clock, in epoch milliseconds
  * @param observedMillis the creation time by a load balancer's clock, or 0 if unknown
- * @param filters the hashes of the filter settings. Equivalent settings can have different hashes
- * @param decidedAt the time of the last rollout decision before this record was made. A later promotion can admit an
- *     older container
+ * @param filters the hashes of the filter settings, one for each way in which the same settings were written
+ * @param decidedAt the time of the last rollout decision before this record was made. A promotion after this time can
+ *     let an older container serve again
  */
 public record ContainerProtection(
         long createdMillis, @JsonInclude(NON_DEFAULT) long observedMillis, List<String> filters, long decidedAt) {
     /**
-     * The margin of error for container creation times measured on a load balancer's clock. The error comes from the
-     * time that announcements spend in transit.
+     * The margin of error of {@code observedMillis}. A load balancer derives that time from the container's age as
+     * stated in a backend's message, without knowing how long the message was in transit.
      */
     private static final long MAX_DELAY_MILLIS = 10_000;
 
@@ -46,7 +48,11 @@ public record ContainerProtection(
         filters = filters.stream().distinct().limit(MAX_SPELLINGS).sorted().toList();
     }
 
-    /** @param containers the containers that have the current filters; must not be empty */
+    /**
+     * Creates a record with the creation time of the newest of the given containers.
+     *
+     * @param containers the containers whose filter settings the application currently uses; must not be empty
+     */
     static ContainerProtection of(List<Offer.Container> containers, long decidedAt) {
         return new ContainerProtection(
                 containers.stream()
@@ -62,8 +68,9 @@ public record ContainerProtection(
     }
 
     /**
-     * Returns an updated copy based on the running containers. The recorded creation time never decreases, so deleting
-     * the newest container does not readmit older containers.
+     * Returns a copy updated from the running containers. Containers created before the recorded time get no requests
+     * if their filters differ. That time never decreases, so they stay excluded even if the newest container is
+     * deleted.
      *
      * @param present the state of the running containers
      */
@@ -80,8 +87,9 @@ public record ContainerProtection(
     }
 
     /**
-     * Returns the record with the more recent rollout decision. Ties go to the newer container. Decisions take priority
-     * so that a merge cannot undo an operator's rollback to an older container.
+     * Chooses between two records. The one made after the more recent rollout decision (such as a rollback) wins, and
+     * in a tie, the one for the newer container. Always preferring the newer container would undo an operator's
+     * rollback.
      */
     static ContainerProtection later(ContainerProtection one, ContainerProtection other) {
         Comparator<ContainerProtection> order = Comparator.comparingLong(ContainerProtection::decidedAt)
@@ -95,8 +103,8 @@ public record ContainerProtection(
     }
 
     /**
-     * Returns whether the container's creation time is known on a load balancer's clock. If not, only the clock of the
-     * container's machine is available, and that clock may be wrong.
+     * Returns whether the container's creation time has been converted to a load balancer's clock. The unconverted time
+     * is less reliable, because the clock of the container's machine may be wrong.
      */
     boolean hasObservedTime() {
         return observedMillis != 0;

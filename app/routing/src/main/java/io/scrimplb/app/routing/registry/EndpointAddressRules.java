@@ -188,8 +188,9 @@ record EndpointAddressRules(
                             : RegistryProblem.ADDRESS_OF_THIS_HOST.of(shown));
         }
         boolean named = !limited || facts.claims().allowsAddress(host);
-        // A local backend with operator rights may announce any private address, such as a container's. This gives it
-        // no new access, because it shares this host's networks.
+        // A backend that has operator rights and runs on this host may announce any private address, such as a
+        // container's, without proving that it owns the address. This is safe because the backend could already connect
+        // to that address itself.
         boolean sameNetworks = onThisHost
                 && facts.claims().isOperator()
                 && application.host() != null
@@ -200,8 +201,8 @@ record EndpointAddressRules(
                     shown,
                     seen == null ? "an address that this load balancer has not verified yet" : seen.getHostAddress()));
         }
-        // Do not trust a source address that belongs to another load balancer. The member could be anywhere, with that
-        // load balancer forwarding its connection.
+        // A member normally proves that it owns an address by connecting from it. That proves nothing if the address
+        // belongs to another load balancer, which may merely be forwarding the member's connection from elsewhere.
         if (!named && otherLoadBalancers.contains(host)) {
             return Verdict.refused(RegistryProblem.ADDRESS_OF_OTHER_BALANCER.of(shown));
         }
@@ -236,8 +237,9 @@ record EndpointAddressRules(
     }
 
     /**
-     * Chooses the address of a backend that uses a join token. The reported address is preferred if the token allows
-     * it, because the source address may belong to a NAT gateway.
+     * Chooses the address at which to reach a backend that uses a join token. Returns {@code own} if the token permits
+     * that address, since {@code seen} may be that of a NAT gateway. Otherwise the backend's claim cannot be trusted,
+     * and {@code seen} is returned if it is known.
      *
      * @param own the address that the backend reports
      * @param seen the source address of the backend's connection

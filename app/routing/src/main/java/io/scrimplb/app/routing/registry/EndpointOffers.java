@@ -24,14 +24,16 @@ import java.util.stream.Collectors;
  * lists the load balancers that have forwarded it. A load balancer that finds its own name in the list rejects the
  * announcement.
  *
- * <p>If an application is announced with several such lists, only the longest is forwarded. That is enough, because a
- * loop makes its list grow.
+ * <p>An application can arrive along several paths, each with its own list, but only the longest list is passed on.
+ * Loops are still detected: a list grows each time it is forwarded, so one that travels in a loop eventually becomes
+ * the longest.
  */
 final class EndpointOffers {
 
     /**
-     * The names of this cluster's load balancers. An announcement that has already passed through one of them has gone
-     * round in a loop.
+     * The names of this cluster's load balancers, used to detect forwarding loops. An announcement lists the load
+     * balancers that have forwarded it. If one of these names is listed, the announcement has left this cluster and
+     * come back.
      */
     private final Set<String> ownCluster = new HashSet<>();
 
@@ -99,8 +101,9 @@ final class EndpointOffers {
     /**
      * Pairs each accepted endpoint address with its settings.
      *
-     * <p>The settings contain a hash that identifies the endpoint's definition (see {@link Rivals}). The hash covers
-     * only the endpoint's own routes, so adding or removing other endpoints does not change it.
+     * <p>The settings contain a hash of the endpoint's definition, by which {@link Rivals} recognizes the endpoint
+     * later. The hash must stay the same when other endpoints come and go, so it is computed from the endpoint's own
+     * routes and not from {@code joined}.
      *
      * @param joined the combined routes of all endpoints
      */

@@ -120,8 +120,8 @@ public record EndpointStatus(
     }
 
     /**
-     * Returns whether the endpoint is a directory or Unix socket on this machine. If so, the address is only an ID, and
-     * should be neither displayed nor probed.
+     * Returns whether the endpoint is a directory or Unix socket on this machine. Such an endpoint is given a loopback
+     * address merely to identify it, and that address should be neither displayed nor probed.
      */
     public boolean isLocalTarget() {
         return !origin.target().isEmpty()
@@ -130,8 +130,8 @@ public record EndpointStatus(
     }
 
     /**
-     * Returns a copy that is displayed as {@code target}. The target is the directory or Unix socket behind this
-     * endpoint.
+     * Returns a copy that records the directory or Unix socket that this endpoint serves, so that users are shown
+     * {@code target} instead of the endpoint's address.
      */
     public EndpointStatus serving(String target) {
         return new EndpointStatus(

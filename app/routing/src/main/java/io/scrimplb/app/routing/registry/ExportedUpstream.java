@@ -13,10 +13,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Describes an upstream for announcement to parent load balancers.
  *
- * @param port the actual listen port on this load balancer
- * @param askedPort the requested listen port, or null for the default
+ * @param port the port on which this load balancer listens for the application
+ * @param askedPort the listen port that the application requested, or null for the default
  * @param routes maps each host to its path prefixes; empty for TCP and UDP
- * @param onOtherPorts whether some members have requested a different port
+ * @param onOtherPorts whether the members that announce the application disagree about its listen port
  * @param tenant the owning tenant's permissions, or null if no tenant is involved
  * @param versions the active versions, followed by the standby versions. Rolled-back versions are omitted
  */

@@ -31,8 +31,8 @@ record ExportedUpstreams(AssignedRoutes routes, ApplicationDefaults defaults, Op
     /**
      * Returns the upstreams to announce to parent load balancers. Upstreams without endpoints or routes are skipped.
      *
-     * <p>The operator's upstreams come first. The tenants then take turns, one upstream at a time. This order keeps the
-     * list fair if it has to be truncated.
+     * <p>The list may be truncated later, so it is ordered to treat tenants fairly. The operator's upstreams come
+     * first, then the first upstream of each tenant, then the second of each, and so on.
      */
     static List<ExportedUpstream> of(
             ProxySpec spec,
@@ -119,11 +119,12 @@ record ExportedUpstreams(AssignedRoutes routes, ApplicationDefaults defaults, Op
     }
 
     /**
-     * Describes one application version to the parent load balancers. The settings are copied from a trusted endpoint,
-     * preferably one that runs this version. Otherwise, the highest trusted version supplies them.
+     * Describes one application version to the parent load balancers. Its settings are copied from an endpoint in
+     * {@code trusted} that runs this version. If there is none, they are copied from the endpoint in {@code trusted}
+     * with the highest version.
      *
      * @param offers the endpoints that run the version
-     * @param trusted the endpoints whose settings may be used
+     * @param trusted the endpoints, of any version, that are allowed to determine the application's settings
      */
     private ExportedUpstream.Version version(String name, List<Offer> offers, List<Offer> trusted) {
         ApplicationVersion version = offers.get(0).terms().version();

@@ -6,9 +6,11 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Says which of a backend's applications are defined in files and which by container labels. If both kinds request the
- * same route, the file wins. Both maps associate an application's name with its owner's rights.
+ * Gives applications defined in files priority over those defined by container labels, when both request the same
+ * route.
  *
+ * @param files the applications defined in files, as a map from name to the owner's rights
+ * @param containers the same for applications defined by labels
  * @param hosts the hosts that the containers request
  */
 record FilePriority(Map<String, Claims> files, Map<String, Claims> containers, Set<String> hosts) {
@@ -21,11 +23,12 @@ record FilePriority(Map<String, Claims> files, Map<String, Claims> containers, S
     }
 
     /**
-     * Returns whether an application may change the protocol of a port or host that is in use. Only an application
-     * defined in a file may do so. It can displace only containers that have the same owner.
+     * Returns whether {@code waiting} may take over a port or host that other applications serve with a different
+     * protocol. For this, it must be defined in a file. In addition, each of the others must either rank lower, or be a
+     * container with the same rank and owner.
      *
      * @param waiting the application that needs the new protocol
-     * @param served the applications that need the current protocol. Lower-ranked applications are ignored
+     * @param served the applications that use the current protocol
      */
     boolean displaces(Claimant waiting, Collection<Claimant> served) {
         return isFile(waiting)

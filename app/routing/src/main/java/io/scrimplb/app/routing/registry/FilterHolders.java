@@ -8,14 +8,14 @@ import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
- * Decides which filters an application uses when its backends announce different filters. An application can have only
- * one set of filters, because filters run before an endpoint is chosen.
+ * Decides which filters an application uses when its backends announce different ones. There can be only one set,
+ * because filters run before an endpoint is chosen. Backends that announce a different set get no requests.
  *
- * <p>The backends that announced the filters now in use are called <em>holders</em>. Any holder can change the
- * application's filters by announcing new ones. Backends whose filters do not match get no requests.
+ * <p>The backends that announced the set now in use are called <em>holders</em>. If a holder announces a new set, the
+ * application switches to it.
  *
- * <p>A backend that joins with different filters is called a <em>stranger</em>. Its filters are used only if no holder
- * is available.
+ * <p>A backend that has a different set from the moment it joins is called a <em>stranger</em>. The application uses
+ * its set only while no holder is available.
  *
  * @param offers the first endpoint of each holder
  */
@@ -23,24 +23,25 @@ record FilterHolders(List<Offer> offers) {
     static final FilterHolders NONE = new FilterHolders(List.of());
 
     /**
-     * Returns whether a backend's filters are compatible with the application's filters. One matching endpoint is
-     * enough.
+     * Returns whether the filters announced in {@code offer} are compatible with those that the application currently
+     * uses. If the offer covers several endpoints, each with its own filters, one compatible endpoint is enough.
      *
-     * @param decisive the endpoint that defines the application's filters
+     * @param decisive the endpoint whose filters the application uses
      */
     static boolean admits(Offer decisive, Offer offer) {
         if (!offer.entries().isEmpty()) {
             return offer.byEndpoint().stream().anyMatch(entry -> admits(decisive, entry));
         }
         if (offer.isChild()) {
-            // A child load balancer runs its own filters, so only the rewrite filters matter here. If the child lacked
-            // one of ours, we could send it a path that it does not expect.
+            // A child load balancer applies its own filters to the requests that we forward, so they need not match
+            // ours. Rewrite filters are the exception, because they change the path that we send. The child must have
+            // announced each of ours, or it could get a path that it does not expect.
             return decisive.filters().stream()
                     .filter(filter -> filter.unconditional() instanceof RewriteSpec)
                     .allMatch(offer.filters()::contains);
         }
-        // Also accept a backend whose filters are unreadable. It gets no requests, but its routes must stay reserved so
-        // that they do not fall to another application.
+        // Treat unreadable filters as compatible. Such a backend gets no requests in any case, and rejecting it here
+        // would free its routes for another application to take.
         return offer.terms().settings().isEmpty() || offer.hasFiltersOf(decisive);
     }
 
@@ -73,10 +74,11 @@ record FilterHolders(List<Offer> offers) {
     }
 
     /**
-     * Recomputes which backends control the application's filters: the backends that use the current filters.
+     * Recomputes which backends are entitled to change the application's filters. These are the backends that announce
+     * the filters currently in force.
      *
-     * <p>They stay in control during a temporary outage. A backend with different filters may stand in for them, but
-     * only until they return.
+     * <p>They keep this right while they are temporarily unavailable. If a backend with different filters serves the
+     * application in the meantime, it does not acquire the right.
      *
      * @param candidates one element per endpoint, grouped by backend
      * @param mayReturn tests whether an unavailable backend may come back
@@ -119,8 +121,9 @@ record FilterHolders(List<Offer> offers) {
     }
 
     /**
-     * Returns whether {@code offer} is the first endpoint of its backend in {@code candidates}. A backend lists its
-     * newest container first, and only that container may change the application's filters.
+     * Returns whether no earlier element of {@code candidates} comes from the same backend as {@code offer}. Backends
+     * list their containers newest first, so this identifies a backend's newest container. Only that container may
+     * change the application's filters.
      */
     private static boolean isFirstOfItsSource(Offer offer, List<Offer> candidates) {
         return candidates.stream()

@@ -54,8 +54,8 @@ public record LeaseStatus(
     }
 
     /**
-     * Returns the application's routes, limited to the host names that this lease requested. An example route is {@code
-     * :443 shop.example.com/cart}.
+     * Returns the application's routes, such as {@code :443 shop.example.com/cart}, whose host is in {@code hosts}.
+     * This leaves out hosts that only the application's other endpoints requested.
      */
     public List<Route> routes() {
         return allRoutes.stream().filter(route -> hosts.contains(route.host())).toList();

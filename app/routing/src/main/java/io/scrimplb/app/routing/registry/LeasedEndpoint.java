@@ -27,14 +27,15 @@ public record LeasedEndpoint(String id, InetAddress address, Application applica
      */
     private static final char TOKEN = '~';
     /**
-     * A tenant's lease IDs end with a hash of the tenant's permissions. This is the hash length in hex digits. At 96
-     * bits, matching another tenant's hash is infeasible.
+     * The length, in hex digits, of the hash at the end of a tenant's lease ID. The hash is computed from the tenant's
+     * permissions, and keeps tenants from overwriting each other's leases. At 96 bits, matching another tenant's hash
+     * is infeasible.
      */
     private static final int OWNER_DIGITS = 24;
 
     /**
-     * Returns the ID of a leased endpoint, such as {@code blog@10.0.0.7:8081}. Tokens with different rights produce
-     * different IDs, so a tenant cannot replace another tenant's announcement.
+     * Returns the ID of a leased endpoint, such as {@code blog@10.0.0.7:8081}. For a tenant, a hash of its rights is
+     * appended, so that it cannot replace another tenant's lease by announcing the same name and address.
      */
     public static String id(String application, InetAddress address, int port, Claims claims) {
         String endpoint = application + MARK + AddressText.of(new InetSocketAddress(address, port));

@@ -28,8 +28,8 @@ public record ListenerTlsPolicy(
     }
 
     /**
-     * Returns whether {@code port} redirects clients to HTTPS. Individual applications may still be served there
-     * without a redirect. Always false if TLS is disabled on the HTTPS port.
+     * Returns whether {@code port} redirects requests to the HTTPS port by default; individual applications can be
+     * exempt. If the HTTPS port itself is configured without TLS, no port redirects to it.
      */
     boolean redirects(int port) {
         return on

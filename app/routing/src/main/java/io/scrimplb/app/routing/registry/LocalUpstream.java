@@ -50,8 +50,9 @@ public final class LocalUpstream {
         Optional<String> domain = application.domains().stream()
                 .filter(host -> !host.startsWith("*"))
                 .findFirst();
-        // Only the load balancers know the public port and scheme, so guess them. A wrong guess is harmless, because a
-        // local health check that has never passed is ignored.
+        // The health check needs the application's public port and scheme. Only the load balancers know them, so guess.
+        // At worst, a wrong guess makes the check fail from the start, and the backend ignores a check until it has
+        // passed once.
         int port = Objects.requireNonNullElse(application.listenPort(), HTTPS_PORT);
         SiteSpec site = new SiteSpec(ApplicationPlanner.checkedHost(application.domains()), port, port == HTTPS_PORT);
         try {

@@ -13,8 +13,8 @@ import java.util.TreeMap;
  * Keeps tenants off the routes of authentication services, even while a service is down. A tenant on such a route could
  * impersonate any user.
  *
- * <p>The restriction applies only to qualified application names, such as {@code auth@example.com}. The operator can
- * lift it by granting the plain name {@code auth}.
+ * <p>A tenant's application is recognized by its qualified name, such as {@code auth@example.com}. To let a tenant run
+ * the authentication service, the operator can grant it an unqualified name, such as {@code auth}.
  */
 final class LoginPlaces {
 
@@ -34,8 +34,8 @@ final class LoginPlaces {
     }
 
     /**
-     * Keeps tenants from claiming routes on a host that is used for logging in. Returns the reason if the claim is
-     * rejected, or empty otherwise.
+     * Returns a reason to reject the claim if it comes from a tenant's application and {@code host} belongs to an
+     * authentication service. Returns empty for all other claims.
      */
     Optional<Obstacle> refusal(String host, RouteClaim claim) {
         String name = claim.claimant().application();
@@ -46,11 +46,13 @@ final class LoginPlaces {
     }
 
     /**
-     * Returns whether a tenant is claiming a path that belongs to an authentication service. For example, if the
-     * service is at {@code /oauth2}, tenants may not claim {@code /oauth2/callback}.
+     * Returns whether a tenant is claiming a path that belongs to an authentication service. This is the case if {@code
+     * claim} comes from a tenant, {@code other} comes from such a service, and a path of {@code claim} is at or below a
+     * path of {@code other}. For example, if the service is at {@code /oauth2}, tenants may not claim {@code
+     * /oauth2/callback}.
      *
      * @param claim the claim to check
-     * @param other the competing claim, which is protected only if it comes from an authentication service
+     * @param other a competing claim
      */
     boolean intrudes(RouteClaim claim, RouteClaim other) {
         return !logins.isEmpty()

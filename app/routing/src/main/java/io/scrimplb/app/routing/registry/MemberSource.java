@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A current cluster member, or a backend that has recently left.
  *
- * @param member the member's identity. A member restored from disk has the backend role until it rejoins
+ * @param member the member's identity. If it was loaded from saved state, its role is assumed to be backend until the
+ *     member rejoins
  * @param absence null unless the member has left the cluster
  */
 record MemberSource(
@@ -40,13 +41,13 @@ record MemberSource(
     private static final int ID_CHARACTERS = 8;
 
     /**
-     * Describes a backend's absence from the cluster. The backend's applications are probably still running, so they
-     * are served for a while longer.
+     * Describes a backend's absence from the cluster. Applications run as separate processes and are probably still up,
+     * so they keep receiving requests for a while.
      *
-     * @param until when to stop serving the applications
+     * @param until when to stop sending requests to the applications
      * @param leftAt when the backend left; null if this process did not see it leave
      * @param lastSeen when another process last saw the backend, if known; used only if {@code leftAt} is null
-     * @param missing whether the absence was unannounced and has lasted long enough to be reported
+     * @param missing whether the backend left without notice and has been gone long enough to be reported as missing
      */
     record Absence(
             Uptime since,
@@ -145,8 +146,8 @@ record MemberSource(
         return member.role() == other.member.role()
                 && facts != null
                 && other.facts != null
-                // Compare the rights but not the credential itself. A backend that holds the cluster secret gets a new
-                // credential on every start.
+                // Compare the rights that the credentials grant, because the credential itself can change when a
+                // backend restarts.
                 && facts.claims().equals(other.facts.claims())
                 && facts.address().equals(other.facts.address())
                 && facts.address().isPresent()
@@ -154,8 +155,8 @@ record MemberSource(
     }
 
     /**
-     * Returns whether this backend could be a restarted instance of {@code other}. True if the two backends share an
-     * application port, or if this backend has no applications.
+     * Returns whether this backend could be a restarted instance of {@code other}, judging by their application ports.
+     * That is ruled out only if this backend has announced ports and {@code other} uses none of them.
      */
     boolean mayReplace(MemberSource other) {
         Set<Integer> ports = applicationPorts();
@@ -227,8 +228,8 @@ record MemberSource(
                 member.id(),
                 handle,
                 name(),
-                // Show every absent member as a backend. An absent load balancer matters only for the applications that
-                // it hosts.
+                // A member that has left is remembered only for the applications that it hosts. Show it as a backend,
+                // even if it was a load balancer.
                 absence == null ? member.role() : Role.BACKEND,
                 member.address(),
                 condition(),

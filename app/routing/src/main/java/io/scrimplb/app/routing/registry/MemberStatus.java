@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The status of a cluster member.
  *
- * @param id identifies this run of the member's process
- * @param handle a unique, readable name that changes with each restart
+ * @param id the member's internal identifier, which changes with each restart
+ * @param handle a human-readable counterpart of the ID, likewise unique and changing with each restart
  * @param host the machine's name, which is stable but may be shared by several members
  * @param address the member's cluster address
  * @param self whether the member is this process
@@ -38,8 +38,8 @@ public record MemberStatus(
         /** A member that does not answer. */
         SUSPECTED("suspected"),
         /**
-         * A backend that has left the cluster. An application keeps using this backend's endpoints if it has no other
-         * backend.
+         * A backend that has left the cluster. Its applications may still be running, so their endpoints are kept as a
+         * fallback for applications that have no other backend.
          */
         AWAY("away");
 
@@ -55,8 +55,8 @@ public record MemberStatus(
     }
 
     /**
-     * Returns the backend that shares a machine with this load balancer, so that the two can be displayed together. The
-     * backend must be working normally, and the machine must have no third member.
+     * Returns the backend that shares a machine with this load balancer, so that the two can be displayed together.
+     * Returns empty unless that backend is working normally and is the only other member on the machine.
      */
     public Optional<MemberStatus> backendBeside(List<MemberStatus> members) {
         if (role != Role.LOAD_BALANCER) {

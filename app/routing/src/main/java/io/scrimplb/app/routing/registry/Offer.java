@@ -61,10 +61,9 @@ record Offer(
     /**
      * Details of an endpoint's container. {@link ContainerProtection} uses them to recognize outdated containers.
      *
-     * @param createdMillis the creation time by the backend's clock, in epoch milliseconds
-     * @param observedMillis the creation time by the load balancer's clock, or 0 if unknown
-     * @param wasNew whether the container was announced soon after its creation. If so, {@code observedMillis} is
-     *     reliable
+     * @param createdMillis the creation time as reported by the backend, in epoch milliseconds
+     * @param observedMillis an estimate of the same moment on the load balancer's clock, or 0 if unknown
+     * @param wasNew whether the container was announced soon after its creation, which makes that estimate reliable
      * @param filtersHash a hash of the security settings in the container's labels
      */
     record Container(long createdMillis, long observedMillis, boolean wasNew, String filtersHash) {}
@@ -121,8 +120,9 @@ record Offer(
     }
 
     /**
-     * Returns a hash of the application's domains, paths, settings and token rights. The address, version and backend
-     * are not hashed, so the same definition has the same hash on every machine.
+     * Returns a hash of the application's definition: its domains, paths and settings, and the rights granted by the
+     * backend's join token. The hash does not depend on the application's address or version, or on which backend
+     * offers it, so equal definitions on different machines have equal hashes.
      */
     String definitionHash() {
         return terms.definitionHash() != null
@@ -261,8 +261,9 @@ record Offer(
         }
 
         /**
-         * Compares the application-wide settings and returns the names of any that differ. Related settings may share
-         * one list entry.
+         * Compares the settings on which all backends of an application should agree, and returns the names of those
+         * that differ. The connection settings are compared as a group, and reported as the single entry "backend-tls,
+         * proxy-protocol or hsts".
          */
         List<String> differences(Terms other) {
             List<String> different = new ArrayList<>();
@@ -275,8 +276,9 @@ record Offer(
                 different.remove("rollout");
             }
             if (branch != null) {
-                // A child load balancer applies some settings itself, such as how to connect to the application. Those
-                // settings have no effect here, so a difference in them is not a conflict.
+                // This offer comes from a child load balancer, which applies some settings itself, such as how to
+                // connect to the application. As its parent, we do not use those settings, so ignore differences in
+                // them.
                 different.removeIf(key -> !ApplicationSettings.isForParents(key) || key.equals(CONNECTION));
             }
             return different;

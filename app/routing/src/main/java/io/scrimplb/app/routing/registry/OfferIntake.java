@@ -23,8 +23,8 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * Validates announced applications and adds them to the application table. Backends and leases go through the same
- * address, route and quota checks. Not thread-safe.
+ * Validates applications and adds them to the application table. The same address, route and quota checks apply whether
+ * an application is announced by a backend or registered through the admin API. Not thread-safe.
  */
 final class OfferIntake {
     private final EndpointAddressRules addresses;
@@ -87,7 +87,10 @@ final class OfferIntake {
         }
     }
 
-    /** Validates and registers the applications that a member or lease announces, replacing its previous ones. */
+    /**
+     * Validates and registers the applications in the announcer's latest announcement. They replace the applications
+     * that it announced earlier.
+     */
     void replace(Source.Announcer announcer) {
         String source = announcer.handle();
         Announcement announcement = announcer.announcement();
@@ -164,8 +167,8 @@ final class OfferIntake {
     }
 
     /**
-     * Blocks the protected routes of a backend that was loaded from disk. Does not restore the backend's endpoints. See
-     * {@link Registry#closePathsOf}.
+     * Takes a backend saved by an earlier run, and blocks those of its routes that had access restrictions. Their
+     * requests could otherwise reach another application without those restrictions. See {@link Registry#closePathsOf}.
      */
     void closePathsOf(SavedBackend backend) {
         Claims rights = comparable(backend.facts().claims());
@@ -179,10 +182,11 @@ final class OfferIntake {
     }
 
     /**
-     * Describes an application to {@link ClosedPaths}, which blocks protected routes after their application stops.
+     * Describes an application to {@link ClosedPaths}. If the application has access restrictions, that class blocks
+     * its routes when it stops, so that their requests cannot reach an unrestricted application.
      *
-     * <p>A tenant must not be able to block someone else's site. If the tenant has no right to any of the routes to be
-     * blocked, the result is empty.
+     * @return the description, or empty if it would block routes and {@code rights} permit none of them. This keeps a
+     *     tenant from blocking someone else's site
      */
     private Optional<ClosedPaths.Definition> definition(String source, Application application, Claims rights) {
         String name = validator.name(application, rights);
@@ -215,8 +219,10 @@ final class OfferIntake {
     }
 
     /**
-     * Describes a static backend to {@code ClosedPaths}, which blocks protected routes after their backend disappears.
-     * Call this after registering the backend, because the description includes whether registration succeeded.
+     * Describes a static backend to {@code ClosedPaths}. If the backend's routes have access restrictions, that class
+     * blocks them when the backend disappears, so that their requests cannot reach an unrestricted application.
+     *
+     * <p>Register the backend first, because the description says whether it was accepted.
      */
     private ClosedPaths.Definition definition(Application application) {
         String name = application.name();
@@ -230,9 +236,9 @@ final class OfferIntake {
      * Returns the rights that apply to an application. Normally these are the rights of the member that announced it
      * ({@code ofSource}).
      *
-     * <p>If a child load balancer announces a tenant's application, the tenant's rights apply instead. Only the
-     * operator's own load balancers may speak for a tenant. An untrusted child could invent tenants to gain extra quota
-     * or to win a domain.
+     * <p>A child load balancer may announce an application on behalf of a tenant. If the child has unlimited rights, we
+     * believe it and use the tenant's rights. Any other child is not believed, because it could invent tenants to gain
+     * extra quota or to win a domain.
      */
     private static Claims ownerRights(Application application, Claims ofSource) {
         Branch branch = application.branch();
@@ -246,8 +252,8 @@ final class OfferIntake {
     }
 
     /**
-     * Returns whether the blocked routes in {@code entry} belong to {@code application}, by comparing names and token
-     * rights.
+     * Returns whether {@code entry} records the blocked routes of {@code application}. Different owners can use the
+     * same application name, so the owner's rights must match as well as the name.
      */
     boolean isAbout(ClosedPath entry, Application application, MemberFacts facts) {
         Claims rights = ownerRights(application, comparable(facts.claims()));
@@ -266,8 +272,8 @@ final class OfferIntake {
     }
 
     /**
-     * Normalizes token rights so that {@code equals} tells whether two machines belong to the same tenant. The domains
-     * are sorted, and the allowed addresses are dropped. All of the operator's machines get unlimited rights.
+     * Converts a machine's rights to a form that is equal for all machines of the same owner. For a tenant, that form
+     * consists of just the sorted domains and the ports. For the operator, it is always {@code Claims.UNLIMITED}.
      */
     static Claims comparable(Claims claims) {
         return claims.isOperator()

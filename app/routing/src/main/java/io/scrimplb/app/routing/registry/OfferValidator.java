@@ -61,8 +61,8 @@ final class OfferValidator {
     private static final Pattern PATH = Pattern.compile("/[\\x21-\\x7e]{0,1023}");
 
     /**
-     * Maximum number of entries in the cache of parsed settings. Most backends of an application announce identical
-     * settings.
+     * Maximum number of entries in the cache of parsed settings. Few are needed, because backends that announce
+     * identical settings share an entry.
      */
     private static final int MAX_KNOWN = 256;
 
@@ -85,8 +85,8 @@ final class OfferValidator {
     /**
      * A key in the cache of parsed settings.
      *
-     * @param application normally empty, so that applications can share cache entries. An application with operator
-     *     overrides uses its name
+     * @param application the application's name if the operator has overridden any of its settings, since the result is
+     *     then specific to it. Otherwise empty, so that applications with equal settings share an entry
      */
     private record SettingsText(
             String application, @Nullable String own) {}
@@ -313,10 +313,11 @@ final class OfferValidator {
     }
 
     /**
-     * The routes that an application requests.
+     * The port, domains and paths on which an application asks to be served.
      *
-     * @param permitted whether the request comes from the operator and therefore needs no permission
-     * @param rights the rights granted by the member's join token
+     * @param permitted true if the operator defined the application, which exempts it from the load balancer's
+     *     restrictions on ports, domains and paths
+     * @param rights the rights granted by the join token of the member that offers the application
      */
     private record Request(
             @Nullable Integer listenPort, List<String> domains, List<String> paths, boolean permitted, Claims rights) {
@@ -335,8 +336,9 @@ final class OfferValidator {
     }
 
     /**
-     * Returns the routes to block on behalf of an application. They are limited by the owner's permissions, so that a
-     * tenant cannot block someone else's site.
+     * Returns the routes to block while an application is missing or invalid, so that no other application receives its
+     * requests. Only routes that {@code rights} would allow it to serve are included, so a tenant cannot block someone
+     * else's site.
      */
     RouteSet routes(ClosedPath.Place place, Claims rights) {
         Request request = new Request(place.listenPort(), place.domains(), place.paths(), place.permitted(), rights);
@@ -391,8 +393,9 @@ final class OfferValidator {
     /**
      * Assembles an application's validated endpoints, routes and settings.
      *
-     * <p>Some errors make the application unsafe to serve: invalid settings, invalid CA certificates, or a wildcard in
-     * a path. The result then has no endpoints, but still reserves the routes.
+     * <p>Some errors make the application unsafe to serve: invalid settings, invalid CA certificates, or an unsupported
+     * wildcard in a path. The result then has no endpoints. It keeps its routes, so that their requests fail instead of
+     * going to another application.
      */
     private Offer offer(
             String source,
@@ -502,8 +505,9 @@ final class OfferValidator {
         for (String path : request.paths().isEmpty() ? List.of("/") : request.paths()) {
             String prefix = withoutTrailingSlash(path);
             if (PathPrefix.isPattern(path)) {
-                // Patterns such as /admin/* are not supported, so use the part before the wildcard. If we dropped the
-                // path, its requests would go to another application and bypass this application's filters.
+                // A pattern such as /admin/* is an error that keeps the application from being served. Still reserve
+                // the prefix before the wildcard. Otherwise, its requests would go to another application without
+                // passing this application's filters.
                 prefix = PathPrefix.beforePattern(path);
             }
             if (!PATH.matcher(path).matches()) {

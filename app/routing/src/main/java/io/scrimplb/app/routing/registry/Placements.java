@@ -95,8 +95,8 @@ record Placements(Plan plan, ApplicationTable applications, OfferIntake intake, 
         if (present.byEndpoint().stream()
                 .noneMatch(entry ->
                         Objects.equals(entry.terms().written(), offer.terms().written()))) {
-            // The member has changed the application's settings, but we have not received the announcement yet. Answer
-            // that the application is not served.
+            // The settings in the inquiry differ from those that the member last announced, so its new announcement has
+            // not arrived yet. Until it does, report the application as not served.
             return new Placement(number, Placement.State.FREE, List.of(), List.of());
         }
         List<String> notes = new ArrayList<>(refusals(member, name));
@@ -128,7 +128,8 @@ record Placements(Plan plan, ApplicationTable applications, OfferIntake intake, 
     /**
      * Tells a member what would happen if it removed an application.
      *
-     * @param removals the records that would unblock the application's routes, from {@link Registry#removals}
+     * @param removals the changes that the removal would make to the list of blocked paths, from {@link
+     *     Registry#removals}
      */
     Placement ofRemoval(MemberSource member, MemberFacts facts, Inquiry inquiry, List<ClosedPath> removals) {
         if (!inquiry.application().isClosed()) {
@@ -165,8 +166,9 @@ record Placements(Plan plan, ApplicationTable applications, OfferIntake intake, 
             String name = inquiry.application().name();
             Announcement last = Objects.requireNonNullElse(member.announcement(), Announcement.NONE);
             List<Application> offered = new ArrayList<>(last.applications());
-            // Simulate the backend's next announcement, starting by removing the application. If the inquiry is only
-            // about unblocking routes, remove just the placeholders that block them.
+            // Build the announcement that the backend would send after the change. First drop the application's
+            // existing entries. A "closed" entry is a placeholder that only blocks routes; an inquiry about such a
+            // placeholder leaves the real entries alone.
             offered.removeIf(one -> one.name().equals(name)
                     && (one.isClosed() || !inquiry.application().isClosed()));
             if (inquiry.question() == Inquiry.Question.ADDING) {
@@ -185,9 +187,8 @@ record Placements(Plan plan, ApplicationTable applications, OfferIntake intake, 
     }
 
     /**
-     * Returns whether to simulate how a new lease affects other applications. Simulation is costly, so it is limited to
-     * the operator's own leases. It is also skipped if the lease's routes cannot overlap with another application's
-     * routes.
+     * Returns whether to simulate a new lease's effect on other applications. The simulation is costly, so it runs only
+     * if the lease belongs to the operator and its routes might overlap with those of another application.
      */
     static boolean needsPreview(LeasedEndpoint lease, OfferIntake intake, ApplicationTable applications) {
         String name = intake.name(lease.application(), lease.facts());
@@ -209,7 +210,7 @@ record Placements(Plan plan, ApplicationTable applications, OfferIntake intake, 
         return preview(name, plan.sources().with(new Source.Lease(lease)), List.of());
     }
 
-    /** Returns the first {@link #MAX_ROUTES} routes, for use in an answer. */
+    /** Lists the combinations of host and path in a route set, stopping after {@link #MAX_ROUTES}. */
     private static List<Route> first(RouteSet routes) {
         return routes.hosts().stream()
                 .flatMap(host ->
@@ -224,10 +225,10 @@ record Placements(Plan plan, ApplicationTable applications, OfferIntake intake, 
     }
 
     /**
-     * Returns a problem if a requested route is taken by another running application. Routes that the requesting
-     * application already serves are not checked.
+     * Returns a problem if an application asks for a route that it does not have yet and that another running
+     * application holds.
      *
-     * @param name the name of the requesting application
+     * @param name the name of the application that asks
      */
     private Optional<Problem> holder(String name, Offer offer) {
         RouteSet routes = offer.routes();
@@ -265,8 +266,8 @@ record Placements(Plan plan, ApplicationTable applications, OfferIntake intake, 
     /**
      * Simulates a change and returns its effects.
      *
-     * <p>For a short time after startup, tenants have no routes. The simulation assumes that this period is over, so
-     * that effects on tenants are not missed.
+     * <p>A load balancer that has just started waits briefly before it assigns routes to tenants. The simulation skips
+     * this wait, since it would otherwise miss the effects on tenants.
      */
     private Effects preview(String name, Sources changed, List<ClosedPath> removals) {
         PlanPolicy policy = plan.policy().withLimitedWait(false);

@@ -152,8 +152,9 @@ public final class Plan {
     }
 
     /**
-     * Returns the estimated heap usage of all applications, including static backends and recently stopped
-     * applications. The estimate adds 50% for traffic history and announcements.
+     * Estimates how much heap this load balancer needs to keep track of all applications, including static backends and
+     * recently stopped applications. The result includes an allowance of 50% for their traffic history and
+     * announcements.
      */
     public long heapBytes() {
         return planned.stream().mapToLong(ApplicationPlanner.Planned::heapBytes).sum() * 3 / 2;
@@ -191,7 +192,8 @@ public final class Plan {
     /**
      * Compares this plan with an earlier plan, and returns the changes to routing and access control.
      *
-     * @param changed the applications that were changed on purpose
+     * @param changed the applications that the user meant to change. If any other application loses a route, that is a
+     *     side effect, which may need the user's confirmation
      */
     public Effects effectsSince(Plan before, Set<String> changed) {
         return RouteChanges.of(before.spec, spec, changed);
@@ -238,12 +240,16 @@ public final class Plan {
         });
         Map<String, Claims> rights = assignment.rightsByHost();
         rights.keySet().retainAll(decrypted);
-        // Every host that needs a certificate must be in the map. The default rights cover only the host itself.
+        // The result must list every host that needs a certificate, along with its owner's permissions. If no owner is
+        // recorded for a host, use permissions for just that host.
         decrypted.forEach(host -> rights.computeIfAbsent(host, only -> new Claims(List.of(only), List.of())));
         return Collections.unmodifiableMap(rights);
     }
 
-    /** Returns {@code next} with a new revision number, or the current spec if the content is unchanged. */
+    /**
+     * Returns {@code next}, numbered one higher than the current spec. If the two differ only in their revision
+     * numbers, returns the current spec instead.
+     */
     private ProxySpec nextRevision(ProxySpec next) {
         return withRevision(next, spec.revision()).equals(spec) ? spec : withRevision(next, spec.revision() + 1);
     }

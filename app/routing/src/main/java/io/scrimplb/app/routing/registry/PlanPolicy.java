@@ -5,8 +5,8 @@ import io.scrimplb.app.core.certificates.TlsMaterial;
 /**
  * The rules and certificates needed to build a routing plan from the announced applications.
  *
- * @param limitedWait whether tenants' routes are still withheld because the load balancer has just started; see {@link
- *     Registry#LIMITED_WAIT}
+ * @param limitedWait whether the load balancer has just started and is still learning who owns which routes. Tenants
+ *     must wait for routes until then, so that they cannot take someone else's; see {@link Registry#LIMITED_WAIT}
  */
 record PlanPolicy(
         RegistryPolicy operator,
@@ -16,8 +16,8 @@ record PlanPolicy(
         boolean limitedWait) {
 
     /**
-     * Returns a copy with a new operator policy. The new policy cannot change the retention settings or allow a
-     * previously forbidden endpoint.
+     * Returns a copy with a new operator policy. The retention settings in {@code next} are ignored, and endpoints that
+     * were forbidden before stay forbidden.
      */
     PlanPolicy with(RegistryPolicy next) {
         var merged = new RegistryPolicy(

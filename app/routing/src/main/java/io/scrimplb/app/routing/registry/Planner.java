@@ -20,14 +20,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Computes the next routing {@link Plan} from the announced applications, the operator's policy, the previous plan and
- * the time. It reads no clock, does no I/O and never modifies its arguments. Any thread can preview a change by calling
- * {@link #plan}.
+ * a given time. It does no I/O and never modifies its arguments.
  *
- * <p>The planner must see every change, in order. Routes are assigned first come, first served. Even a short-lived
- * application matters, because its protected routes must stay blocked after it stops.
+ * <p>The planner must see the changes in order, because routes are assigned first come, first served. No change may be
+ * skipped: even if an application runs only briefly, its protected routes must stay blocked after it stops.
  *
  * <p>An instance builds one plan and is not thread-safe. Call {@link #advance} for each change, and then call {@link
- * #finish} once to build the proxy's spec.
+ * #finish} once to build the proxy's spec. The static {@link #plan} method uses a fresh instance, so any thread can
+ * call it to preview a change.
  */
 public final class Planner {
     private final @Nullable Plan previous;
@@ -55,8 +55,8 @@ public final class Planner {
     }
 
     /**
-     * Computes the plan that would follow {@code previous} with the given inputs. Rollouts do not advance, so no
-     * version is promoted or rolled back.
+     * Computes the plan that results from applying the given sources and policy to {@code previous}. This method makes
+     * no rollout decisions, such as promoting or rolling back a version of an application.
      */
     static Plan plan(Sources sources, PlanPolicy policy, Plan previous, Moment now) {
         return plan(sources, List.of(), policy, previous, now);
@@ -77,8 +77,8 @@ public final class Planner {
     }
 
     /**
-     * Returns the plan that a different configuration would produce. The preview includes tenants' routes even during
-     * startup, when the real plan still holds them back.
+     * Returns the plan that a different configuration would produce. At startup, a load balancer waits before it serves
+     * tenants' routes. The preview ignores that wait, and always includes them.
      */
     public static Plan preview(Plan current, RegistryPolicy policy, List<StaticBackend> backends) {
         Sources sources = current.sources().withStaticBackends(backends, true);
@@ -103,8 +103,8 @@ public final class Planner {
     }
 
     /**
-     * Applies the latest announcements and policy. If this method throws, the same input is not tried again. One faulty
-     * announcement therefore cannot block later changes.
+     * Applies the latest announcements and policy. An input counts as processed even if applying it throws, so that one
+     * faulty announcement cannot block later changes.
      *
      * @return whether the plan may change
      */
@@ -144,8 +144,8 @@ public final class Planner {
         }
         intake().replace(sources.configuration(), name -> affected.isEmpty() || names.contains(name), Set.of());
         if (renames) {
-            // The name of a tenant's application depends on which hosts it may claim. Those hosts may have changed, so
-            // recompute the names.
+            // A tenant's application may be registered under a different name than it announced, depending on which
+            // hosts the tenant may claim. The new policy may change those hosts, so recompute the registered names.
             applications.rename(this::resubmitAll);
         } else if (affectsAll || !sources.away().isEmpty()) {
             resubmitAll();
@@ -209,18 +209,18 @@ public final class Planner {
     }
 
     /**
-     * Handles revoked credentials by removing the applications of the affected backends and leases. The routes are
-     * released at once, unless a filter protected them. Protected routes stay blocked, so that their requests cannot
-     * reach another application.
+     * Removes the applications of the sources whose credentials were revoked. Routes without access restrictions become
+     * free at once. Routes with restrictions, such as a login, are blocked instead, so that their requests cannot reach
+     * another application.
      */
     private void revoke(Sources before, Set<String> revoked) {
         List<String> names = new ArrayList<>(applications.namesOf(application -> !application.isOnlyRemembered()));
         for (String handle : revoked) {
             Source source = before.get(handle);
             applications.remove(handle, source instanceof Source.Lease);
-            // The 'names' set omits the applications of unreachable machines, so read the last announcement too. Skip
-            // untrusted machines. Otherwise a tenant could get someone else's application removed by announcing its
-            // name.
+            // If the revoked machine was already unreachable, 'names' lacks its applications, so add them from its last
+            // announcement. Do this only for the machines we trust: a tenant could announce the name of someone else's
+            // application to get it removed.
             if (source instanceof MemberSource member && member.isTrusted() && member.announcement() != null) {
                 member.announcement().applications().forEach(application -> names.add(application.name()));
             }
@@ -244,8 +244,10 @@ public final class Planner {
     }
 
     /**
-     * Revalidates the applications of each member or lease whose handle matches the predicate. Skips backends that have
-     * left the cluster.
+     * Validates and registers the latest announcement of each selected source again. Backends that have left the
+     * cluster are skipped.
+     *
+     * @param handles selects the sources by their identifiers
      */
     private void resubmit(Predicate<String> handles) {
         sources.announcers()
@@ -266,7 +268,7 @@ public final class Planner {
     }
 
     /**
-     * Applies changes to the set of blocked routes, and returns whether they had any effect. See {@link
+     * Merges the entries into the table of blocked routes, and returns whether the table changed. See {@link
      * ClosedPaths#merge}.
      */
     boolean merge(List<ClosedPath> entries) {
@@ -331,11 +333,11 @@ public final class Planner {
     }
 
     /**
-     * Returns whether a departed backend can be forgotten early.
+     * Returns whether there is no point in remembering a backend that has left the cluster.
      *
-     * <p>This requires that all its TCP endpoints have been unreachable for the {@code rememberFor} period. In two
-     * cases, absence from the cluster for that period is enough: no application needs the backend, or the backend has
-     * only tunnelled UDP endpoints.
+     * <p>Its applications may still be running. So if the backend is still needed and has TCP endpoints, it is kept
+     * until they have all been unreachable for the {@code rememberFor} period. If no application needs the backend, or
+     * it has only tunnelled UDP endpoints, the period counts from its departure instead.
      */
     private boolean isUseless(MemberSource backend, Set<String> needed) {
         boolean leftLongAgo = isLongAgo(backend.away().since());

@@ -15,12 +15,14 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Resolves conflicts over a listen port's protocol: HTTP, raw TCP or TLS passthrough.
+ * Decides which protocol a listen port uses when applications request different ones: HTTP, raw TCP or TLS passthrough.
  *
- * <p>The priority order is static backends, the operator's other applications, and then tenants. Rejected tenant routes
- * do not count. In a tie, the port keeps its current protocol, so a newcomer cannot displace running applications.
+ * <p>Static backends have the highest priority, followed by the operator's other applications and then by tenants. A
+ * tenant's route is ignored if it has been rejected. In a tie, the port keeps its current protocol, so a newcomer
+ * cannot displace running applications.
  *
- * <p>TLS termination and passthrough can share a port. The same rules then decide for each host.
+ * <p>A port normally has a single protocol. The exception is an HTTPS port, which can terminate TLS for some hosts and
+ * pass it through for others. On such a port, the priorities above are applied to each host separately.
  */
 final class PortUsage {
     private final ListenPort port;
@@ -38,8 +40,8 @@ final class PortUsage {
     /** The application that determined this port's protocol, or null if the port is unused. */
     private @Nullable Claimant holder;
     /**
-     * The claim of an application that used this port before a restart and has now returned. The application regains
-     * the port as soon as its claim is accepted.
+     * A request for this port from the application that held it before a restart, or null if there is none. If the
+     * request is found to be permitted, the port switches back to that application's protocol.
      */
     private @Nullable RouteClaim returned;
 
@@ -110,8 +112,9 @@ final class PortUsage {
     }
 
     /**
-     * Chooses the port's protocol, considering only the operator's applications. Call this whenever the routes
-     * requested on the port change. For a port that only tenants use, {@code settleAmongLimited} makes the choice.
+     * Chooses the port's protocol from those that the operator's applications request. Call this whenever the routes
+     * requested on the port change. Does nothing if only tenants request the port; {@code settleAmongLimited} handles
+     * that case.
      */
     void settle() {
         Map<Route.Kind, Claimant> firsts = new EnumMap<>(Route.Kind.class);
@@ -126,9 +129,11 @@ final class PortUsage {
     }
 
     /**
-     * Chooses the protocol of a port that only tenants use. Does nothing for other ports.
+     * Chooses the port's protocol from those that tenants request. Does nothing if one of the operator's applications
+     * also requests the port, because the operator has priority.
      *
-     * @param admitted for each kind of route, the highest-priority application that was accepted
+     * @param admitted for each kind of route, the application with the highest priority among those allowed to use the
+     *     port
      */
     void settleAmongLimited(Map<Route.Kind, Claimant> admitted) {
         boolean limited = byKind.values().stream()
@@ -140,8 +145,9 @@ final class PortUsage {
     }
 
     /**
-     * Restores the protocol of this port and of {@code host} when their previous application returns after a restart.
-     * Never displaces a higher-ranked application. Afterwards, call {@code settle} for both the host and the port.
+     * Handles the return of an application that used this port before the load balancer restarted. The port and {@code
+     * host} switch back to that application's protocol, unless a higher-ranked application has claimed them in the
+     * meantime. Afterwards, call {@code settle} for both the host and the port.
      *
      * @param claims all claims on the host in order of priority
      */
@@ -162,12 +168,18 @@ final class PortUsage {
         }
     }
 
-    /** Returns whether this port would switch to another protocol if its absent applications returned. */
+    /**
+     * Returns whether an application that is currently absent still has a claim on this port, and would switch the port
+     * to another protocol if it came back.
+     */
     boolean awaitsHolder(AbsentClaims absent) {
         return absent.holdsAgainst(this, returned == null ? use : returned.kind());
     }
 
-    /** Returns whether the two kinds of route compete for this port, even if their hosts differ. */
+    /**
+     * Returns whether two kinds of route need different TCP protocols on this port, as HTTP and raw TCP do. Such routes
+     * cannot coexist, even if they are for different hosts.
+     */
     boolean excludes(Route.Kind kind, Route.Kind other) {
         return kind != Route.Kind.UDP && other != Route.Kind.UDP && useFor(kind) != useFor(other);
     }
@@ -207,8 +219,9 @@ final class PortUsage {
     }
 
     /**
-     * Settles a protocol conflict between two applications, returning true if the first has priority. The criteria are,
-     * in order: higher rank, matching the port's current protocol, and earlier arrival.
+     * Decides between two applications that want different protocols on this port, and returns true if the first wins.
+     * The application with the higher rank wins. If the ranks are equal, the application that wants the port's current
+     * protocol wins. If neither does, the one that arrived first wins.
      */
     private boolean hasPriority(Claimant one, Route.Kind kind, Claimant other, Route.Kind otherKind) {
         int order = one.rank().compareTo(other.rank());
@@ -280,7 +293,7 @@ final class PortUsage {
     /**
      * Lets an application defined in a file win a protocol conflict against containers on the same backend. For
      * example, if a container uses this port for raw TCP and a file requests it for HTTP, the port switches to HTTP.
-     * Each of the containers' hosts can likewise switch between TLS termination and passthrough.
+     * The file also wins if the two disagree about whether to terminate TLS for a host name or pass it through.
      *
      * @param absent the claims of restarting applications. They still count, so that a restart does not change the
      *     outcome
@@ -338,8 +351,9 @@ final class PortUsage {
     }
 
     /**
-     * Returns whether an absent application from another machine claims this port. Applications ranked below
-     * {@code file} are ignored.
+     * Returns whether the application {@code file} must leave this port to another machine's application, which is
+     * temporarily absent. This is the case if the absent application has a claim on the port and ranks at least as high
+     * as {@code file}.
      */
     private boolean awaitsThirdParty(FilePriority priority, Claimant file, List<AbsentClaims.Entry> absent) {
         return absent.stream()

@@ -163,10 +163,10 @@ final class ProblemFinder {
     }
 
     /**
-     * Adds a problem to the report for {@code source}, which identifies a backend or lease.
+     * Adds a problem to the report for {@code source}, which identifies a backend or lease. Each report holds a limited
+     * number of problems, except the report for static backends.
      *
-     * @return false if the problem is a duplicate or the report is full. The report for static backends has no size
-     *     limit
+     * @return false if the problem is a duplicate or the report is full
      */
     private boolean tell(String source, Problem problem) {
         Set<Problem> ofSource = bySource.computeIfAbsent(source, member -> new LinkedHashSet<>());
@@ -174,13 +174,13 @@ final class ProblemFinder {
     }
 
     /**
-     * Warns about risky ports that have no {@code allow} filter.
+     * Warns about risky ports that are open to everyone because they have no {@code allow} filter.
      *
      * <p>A UDP port is risky if it can be abused for amplification attacks.
      *
-     * <p>A raw TCP port is risky if its backend is configured for a tunnel. Remote clients then appear to come from
-     * localhost, so the application may trust them. The TCP ports of child load balancers are skipped, because each
-     * child reports its own.
+     * <p>A raw TCP port is risky if its backend uses a tunnel. The backend then connects to the application from
+     * localhost, so the application may mistake remote clients for trusted local ones. If the port leads to a child
+     * load balancer, this warning is left to the child.
      */
     void findOpenPorts(ProxySpec spec) {
         for (UpstreamSpec upstream : spec.upstreams()) {
@@ -245,8 +245,9 @@ final class ProblemFinder {
     }
 
     /**
-     * Explains that an endpoint gets no traffic because it lacks the application's protective filters. The hint
-     * suggests {@code scrimp promote} where possible, and {@code scrimp remove} otherwise.
+     * Creates the problem for an endpoint that gets no traffic because it lacks the application's protective filters.
+     * If the endpoint's version is waiting to be promoted and that would help, the problem advises running {@code
+     * scrimp promote}. Otherwise it advises {@code scrimp remove}.
      */
     private static Problem keptOut(RegisteredApplication application, Offer offer) {
         RegistryProblem reason = application
@@ -256,8 +257,9 @@ final class ProblemFinder {
                         : RegistryProblem.CONTAINER_SEEMS_OLDER)
                 .orElse(RegistryProblem.PROTECTION_DIFFERS);
         ApplicationVersion version = offer.terms().version();
-        // Do not suggest "scrimp promote" if the current filters come from a static backend. Promoting a version cannot
-        // override those filters.
+        // This endpoint is unused because its filters differ from those in force. Running "scrimp promote" on its
+        // version can fix that, but not if the filters in force come from a static backend. Suggest the command only
+        // where it would help.
         boolean promotable = application.decisiveOffer().filter(Offer::isStatic).isEmpty()
                 && !version.equals(ApplicationVersion.NONE)
                 && application.plan().keepsWaiting(version);
@@ -357,10 +359,12 @@ final class ProblemFinder {
     }
 
     /**
-     * Returns whether the operator has configured settings under the qualified name of a tenant's application.
+     * Returns whether the operator has configured a tenant's application under its qualified name. If not, the caller
+     * warns that the settings under the plain name do not apply to it.
      *
-     * <p>If filters are configured under the plain name, the qualified name must have filters too. Otherwise any
-     * trivial setting would silence the warning that the application is unprotected.
+     * <p>If the settings under the plain name include filters, those under the qualified name count only if they
+     * include filters too. An unrelated setting must not silence the warning while the application is still
+     * unprotected.
      *
      * @param qualified a name such as {@code blog@example.com}
      * @param plain the name without the tenant, such as {@code blog}

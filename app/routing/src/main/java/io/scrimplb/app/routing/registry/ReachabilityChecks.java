@@ -13,8 +13,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks which endpoints of absent backends accept connections. This class schedules the checks and stores their
- * results, while the caller makes the connections. Not thread-safe.
+ * Tracks whether a backend's endpoints still accept connections while the backend itself is missing from the cluster.
+ * This class only schedules the checks and stores their results; the caller makes the connection attempts. Not
+ * thread-safe.
  */
 final class ReachabilityChecks {
     /** Interval between checks of an endpoint, and therefore the delay in detecting a dead endpoint. */
@@ -29,8 +30,8 @@ final class ReachabilityChecks {
         private @Nullable Uptime unreachableSince;
 
         /**
-         * Returns whether the endpoint still has to be probed. An endpoint that no application depends on is probed
-         * only once.
+         * Returns whether another check should be scheduled. Every endpoint is checked once, but the check is repeated
+         * only while an application needs the endpoint.
          */
         private boolean isOpen() {
             return needed || startedAt == null;
@@ -46,16 +47,16 @@ final class ReachabilityChecks {
     private Uptime resumeAt = Uptime.START;
 
     /**
-     * Schedules one check of {@code endpoint}, unless it is already tracked. The check runs even if no application
-     * needs the endpoint.
+     * Starts tracking {@code endpoint}, unless it is already tracked. A new endpoint is always checked once. The check
+     * is repeated only while an application depends on the endpoint.
      */
     void add(InetSocketAddress endpoint) {
         checks.putIfAbsent(endpoint, new Check());
     }
 
     /**
-     * Updates which endpoints are tracked. An endpoint that is in neither argument is forgotten, provided that its
-     * first check has started.
+     * Starts tracking the {@code needed} endpoints, and forgets endpoints that are in neither set. Every tracked
+     * endpoint must be checked at least once, so none is forgotten before its first check has started.
      *
      * @param away the endpoints of all absent backends
      * @param needed the endpoints to check repeatedly, because applications still depend on them
@@ -69,8 +70,8 @@ final class ReachabilityChecks {
         checks.forEach((endpoint, check) -> {
             boolean neededNow = needed.contains(endpoint);
             if (neededNow && !check.needed && check.unreachableSince != null) {
-                // An application depends on this endpoint again. Count its downtime from now, because the endpoint was
-                // not probed in the meantime.
+                // The endpoint was not probed while no application needed it, so we do not know that it stayed down.
+                // Now that it is needed again, restart the count of its downtime.
                 check.unreachableSince = now;
             }
             check.needed = neededNow;

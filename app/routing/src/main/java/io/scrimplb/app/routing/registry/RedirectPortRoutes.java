@@ -19,14 +19,18 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
- * Builds the routes for the port that redirects HTTP to HTTPS. Each instance is used once.
+ * Builds the routes for the port that normally redirects HTTP to HTTPS. Each instance is used once.
  *
- * <p>An application can opt out of the redirect by setting {@code plain-http}. It can also use this port directly, if
- * the port is listed in {@code plain-ports}.
+ * <p>The port needs routes because some requests are served instead of redirected:
  *
- * <p>The routes of HTTPS-only applications are copied to this port too. Otherwise a plain HTTP application at {@code /}
- * would receive the requests for an HTTPS-only application at {@code /admin}. The copied routes are also needed behind
- * a trusted proxy that terminates TLS.
+ * <ul>
+ * <li>Requests for an HTTPS application that also allows HTTP by setting {@code plain-http}.
+ * <li>Requests for an application configured on this very port, if {@code plain-ports} lists the port.
+ * <li>Requests from a trusted proxy that has already terminated TLS.
+ * </ul>
+ *
+ * <p>HTTPS-only applications get routes on this port too. Otherwise, a request for such an application at {@code
+ * /admin} would go to a plain HTTP application at {@code /} instead of being redirected.
  */
 final class RedirectPortRoutes {
 
@@ -107,8 +111,8 @@ final class RedirectPortRoutes {
             }
         });
         elsewhere.removeAll(wanted);
-        // Report applications whose plain-http setting cannot be honoured. Stay silent if plain-http is the global
-        // default, since defaults apply only where possible.
+        // Report the applications for which plain-http has no effect. Skip this if plain-http is enabled in the global
+        // defaults, because every application then inherits it, whether or not it can use it.
         if (!asks(Optional.of(policy.claims().defaults().settings().filters()))) {
 
             elsewhere.forEach(name -> problems.addForSettings(
@@ -162,8 +166,8 @@ final class RedirectPortRoutes {
     }
 
     /**
-     * Returns whether {@code plain-http} was enabled by a tenant rather than by the operator. Only a tenant's setting
-     * needs a permission check.
+     * Returns whether the application's {@code plain-http} setting comes from a tenant rather than from the operator.
+     * If so, the caller must check that the tenant is allowed to use it.
      */
     private boolean isWishOfTenant(String name) {
         return rights(name).anyMatch(rights -> !rights.unlimited())
@@ -171,8 +175,8 @@ final class RedirectPortRoutes {
     }
 
     /**
-     * Returns the rights of the backend that supplies an application's settings. If the application has no backends,
-     * returns the rights of the tenants that last ran it.
+     * Returns the rights of whoever chose an application's settings. Of the backends that run the application, that is
+     * the one whose settings are in effect. If none runs it now, it is the tenants that ran it last.
      */
     private Stream<Claims> rights(String name) {
         RegisteredApplication application = application(name);
@@ -186,8 +190,9 @@ final class RedirectPortRoutes {
      * Returns the owners of each host. An owner is a tenant or operator with an application on the host. A tenant may
      * enable plain HTTP only on hosts that it owns alone.
      *
-     * <p>If requests for {@code shop.example.com} can fall through to {@code *.example.com}, the shop's owners also
-     * count as owners of the wildcard. This happens when the shop has no route for {@code /}.
+     * <p>If {@code shop.example.com} has no route for {@code /}, its unmatched requests fall through to {@code
+     * *.example.com}. Enabling plain HTTP on the wildcard would then affect the shop, so the shop's owners also count
+     * as owners of the wildcard.
      */
     private Map<String, Set<String>> owners() {
         Set<String> complete = new HashSet<>(passedOn());

@@ -64,14 +64,15 @@ final class RegisteredApplication implements Cloneable {
     private Set<String> excluded = Set.of();
 
     /**
-     * The endpoints that are excluded from serving, for example because they lack the application's password filter.
-     * They stay excluded during an outage, or the application would become unprotected.
+     * The endpoints that must get no requests, for example because they lack the application's password filter. This
+     * holds even if all other endpoints are down, since using them would leave the application unprotected.
      */
     private Rivals rivals = Rivals.NONE;
 
     /**
-     * The endpoints whose exclusion should be lifted, because an active backend now uses the same filters. Kept until
-     * {@link ClosedPaths} calls {@link #withRivals}.
+     * Endpoints that were excluded for having different filters, but may serve again because an active backend has
+     * switched to those filters. They are held here until {@link ClosedPaths}, which owns the exclusion list, passes in
+     * an updated list through {@link #withRivals}.
      */
     private List<Offer> adopted = List.of();
 
@@ -79,8 +80,8 @@ final class RegisteredApplication implements Cloneable {
     private RolloutSnapshot rollout = RolloutSnapshot.NONE;
 
     /**
-     * Whether the rollout plan predates the latest announcement. Tracked only while the plan splits requests between
-     * versions.
+     * True if a backend's announcement has changed since the rollout plan was computed. It is set only if that plan
+     * divides requests between versions, since it makes no difference otherwise.
      */
     private boolean planIsOutdated;
 
@@ -88,8 +89,8 @@ final class RegisteredApplication implements Cloneable {
     private @Nullable List<FilterSpec> lastFilters;
     private long lastSettingsBytes;
     /**
-     * When the application's reserved routes lost their last endpoint, or null if no routes are reserved. Reservations
-     * expire after a while.
+     * A route that loses its last endpoint stays reserved for this application for a limited time. This field holds the
+     * start of that period, or null if no route is reserved.
      */
     private @Nullable Uptime rememberedSince;
 
@@ -198,8 +199,8 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Returns a copy without the endpoints of tenants' backends that have left the cluster. Their routes stay reserved,
-     * so that the caller can add the backends again.
+     * Returns a copy without the fallback endpoints of tenant backends that have left the cluster. The route claims are
+     * not updated, so a caller that adds some of these backends back does not lose their routes in between.
      */
     RegisteredApplication withoutRetainedTenants() {
         RegisteredApplication next = copy();
@@ -218,8 +219,8 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Releases the reserved routes that have no endpoints. Also forgets the departed backends, unless any of them is
-     * still serving requests.
+     * Returns a copy without the routes that stayed reserved after losing their last endpoint. The copy also drops the
+     * fallback endpoints, whose backends have left the cluster, provided that none of them is in use.
      */
     RegisteredApplication withoutRemembered(Context context) {
         RegisteredApplication next = copy();
@@ -246,8 +247,8 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Returns whether the application still has endpoints or routes from backends that have left. Only such
-     * applications need expiry and reachability checks.
+     * Returns whether the application has leftovers that must be cleaned up later: endpoints whose backend has left the
+     * cluster, or routes that stay reserved after losing their last endpoint.
      */
     boolean isLeftover() {
         return !retained.isEmpty() || rememberedSince != null;
@@ -284,7 +285,10 @@ final class RegisteredApplication implements Cloneable {
         return rememberedSince != null && offers.isEmpty() && retained.inUse().isEmpty();
     }
 
-    /** Returns the routes that stay reserved for tenants although their endpoints have gone. */
+    /**
+     * Returns the tenants' routes that have lost their endpoints and are being kept reserved in case the endpoints
+     * return.
+     */
     List<RouteClaim.Request> limitedRemembered() {
         return requests.stream()
                 .filter(request -> request.rank() == Claimant.Rank.LIMITED_REMEMBERED)
@@ -292,8 +296,8 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Returns whether the application belongs to the operator rather than a tenant. One route from an operator's
-     * backend is enough, even if that backend has left.
+     * Returns whether the application counts as the operator's rather than a tenant's. It does if at least one of its
+     * routes was requested by a backend of the operator, even one that has since left the cluster.
      */
     boolean isTrusted() {
         return requests.stream().anyMatch(request -> !request.rank().limited());
@@ -388,9 +392,9 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Returns whether the application is down because its remaining endpoints have the wrong filters. For example, only
-     * an unprotected container is left after a password-protected container has stopped. Running {@code scrimp remove}
-     * clears this state.
+     * Returns whether the application is down because its remaining endpoints are excluded for having different
+     * filters. For example, a container with a password has stopped, and only one without a password is left. The
+     * operator can run {@code scrimp remove} to discard the old filters and let those endpoints serve.
      */
     boolean waitsForRemoval() {
         return availableOffers().stream().noneMatch(Offer::answers)
@@ -398,12 +402,13 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Returns the list of excluded endpoints with obsolete entries removed. An exclusion ends when:
+     * Returns the list of excluded endpoints without those that may serve again. An endpoint is readmitted when any of
+     * the following happens:
      *
      * <ul>
-     * <li>the endpoint's definition changes
-     * <li>an active backend switches to the same definition
-     * <li>an operator approves the endpoint's version, for example by promoting it
+     * <li>Its definition, which caused the exclusion, changes.
+     * <li>A backend that is serving the application adopts the excluded endpoint's definition.
+     * <li>An operator approves the endpoint's version, for example by promoting it.
      * </ul>
      */
     Rivals withoutSettled(Rivals known) {
@@ -416,8 +421,9 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Records the active containers' filters and creation time. This is later used to exclude older containers with
-     * different filters. Canaries and standby versions are not recorded.
+     * Records the filters and creation time of the containers that currently serve the application, not counting
+     * canaries and standby versions. With this record, an older container that has different filters can be kept from
+     * taking over later.
      *
      * @param decisive the endpoint that defines the application's filters
      * @return an updated copy of {@code known}
@@ -436,13 +442,15 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Excludes endpoints with outdated filters, so that they cannot take over in an outage. If an endpoint's filters
-     * differ from the application's, its version decides:
+     * Adds the endpoints with outdated filters to the exclusion list, so that they cannot take over in an outage. Only
+     * endpoints whose filters differ from those of {@code decisive} are considered. Such an endpoint is outdated if it
+     * runs:
      *
      * <ul>
-     * <li>An older version is excluded.
-     * <li>A newer version is excluded only if a rollout has replaced it.
-     * <li>The same version is excluded, unless its backend controls the filters and is just temporarily away.
+     * <li>an older version than {@code decisive};
+     * <li>a newer version that a rollout has since replaced, as in a rollback; or
+     * <li>the same version, except when its backend is entitled to set the application's filters and is currently
+     * absent from the cluster.
      * </ul>
      *
      * @param known the existing exclusions
@@ -453,8 +461,8 @@ final class RegisteredApplication implements Cloneable {
         for (Offer entry : entries(allOffers().stream().filter(this::isInUse).toList())) {
             ApplicationVersion version = entry.terms().version();
             int age = decisive.terms().version().compareTo(version);
-            // Just after a restart, the rollout may not have chosen between the two versions yet. In that case, neither
-            // is outdated.
+            // Just after a restart, the rollout may not yet have decided whether this endpoint's version or that of
+            // 'decisive' should serve. Until it has, do not treat this one as outdated.
             boolean undecided = isHeldBack(decisive) && isHeldBack(entry);
             boolean outdated = age == 0
                     ? offers.containsKey(entry.source()) || holders.isStranger(entry)
@@ -470,8 +478,9 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Returns whether the application's endpoints could have conflicting filters. This takes at least two endpoints,
-     * counting departed backends. A single container also qualifies, because an older container may be restarted.
+     * Returns whether we must guard against endpoints with conflicting filters. That is so if the application has
+     * several endpoints, counting those of backends that have left. It is also so if its only endpoint is a container,
+     * because an older container with other filters could be restarted later.
      */
     boolean mayHaveRivals() {
         List<Offer> entries = entries(allOffers());
@@ -512,7 +521,8 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Returns a predicate that tests whether a backend has at least one endpoint whose filters match the application's.
+     * Returns a predicate that accepts a backend if at least one of its endpoints asks for the filters that are in
+     * effect for the application. Each endpoint announces its own filters, so they can differ.
      */
     Predicate<Offer> admission() {
         return admission(decisiveOffer());
@@ -523,8 +533,9 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Returns the endpoints that have not been excluded. Endpoints of departed backends come last. Unlike {@code
-     * servingOffers}, this method does not check their filters.
+     * Returns the usable endpoints that are not on the exclusion list, ending with those of backends that have left the
+     * cluster. Their filters may still differ from the application's; {@code servingOffers} removes such endpoints as
+     * well.
      */
     private List<Offer> availableOffers() {
         List<Offer> serving = new ArrayList<>();
@@ -537,8 +548,9 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Returns the endpoint whose settings apply to the whole application, since backends may disagree. The chosen
-     * endpoint has the active filters and, if possible, runs the current version.
+     * Returns the endpoint whose settings apply to the whole application. One must be chosen because each endpoint
+     * announces its own settings. The choice is among the endpoints whose filters are in effect, preferring one that
+     * runs the current version.
      */
     Optional<Offer> decisiveOffer() {
         return decisiveAmong(candidates());
@@ -564,8 +576,9 @@ final class RegisteredApplication implements Cloneable {
             trusted.removeIf(offer -> !offer.answers());
         }
         if (!trusted.stream().allMatch(Offer::isChild)) {
-            // Prefer backends to child load balancers. A child runs its filters itself, so using a child's settings
-            // here could leave the backends unprotected.
+            // If the application has ordinary backends, do not take its settings from a child load balancer. A child
+            // applies its filters itself instead of asking us to, so with its settings, requests to the ordinary
+            // backends could go unfiltered.
             trusted.removeIf(Offer::isChild);
         }
         if (plan().versions().size() > 1 && !trusted.stream().allMatch(this::isHeldBack)) {
@@ -580,8 +593,9 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Returns whether a backend is only temporarily unavailable. This covers a backend with no running endpoint, and a
-     * backend that has recently left the cluster.
+     * Returns whether a backend is not serving the application now, but may resume. Either it still announces the
+     * application but has no running endpoint, or it has left the cluster and we still remember its endpoints without
+     * using them.
      */
     private boolean mayReturn(String source) {
         Offer offer = offers.get(source);
@@ -627,8 +641,8 @@ final class RegisteredApplication implements Cloneable {
     RegisteredApplication withVersionsPlanned(RolloutSnapshot latest, RolloutInput input, Context context) {
         RegisteredApplication next = copy();
         next.planVersions(latest, input, context);
-        // Keep this instance if nothing changed. Comparing the version lists by identity is enough, because every call
-        // of settle() replaces the list.
+        // Return this instance if nothing changed. Any change other than to the rollout goes through settle(), which
+        // discards plannedVersions, so the same list instance means that there was no such change.
         return next.plannedVersions == plannedVersions && next.rollout.equals(rollout) ? this : next;
     }
 
@@ -645,8 +659,8 @@ final class RegisteredApplication implements Cloneable {
         }
         List<OfferedVersion> versions = plannedVersions == null ? offeredVersions() : plannedVersions;
         rollout = latest.withVersions(versions, input);
-        // Apply the new rollout plan to the routes and endpoints. Doing so can reactivate a departed backend with
-        // another version, in which case we must plan again.
+        // Apply the new rollout plan to the routes and endpoints. This can bring fallback endpoints into use, which are
+        // kept from backends that have left the cluster. If that changes the set of available versions, plan again.
         if (!plan().equals(before) || !retained.isEmpty() || planIsOutdated) {
             planIsOutdated = false;
             settle(context);
@@ -668,7 +682,8 @@ final class RegisteredApplication implements Cloneable {
                 .max(Comparator.comparing(offer -> offer.terms().version()))
                 .map(RegisteredApplication::rolloutSettings)
                 .orElse(RolloutSettings.DEFAULT);
-        // Also list versions that are excluded for having different filters, so that the operator can promote them.
+        // Include the endpoints that get no requests because their filters differ from the application's. The operator
+        // can admit them by promoting their version, which is possible only if it is listed.
         Stream<Offer> keptOut = offers.values().stream()
                 .filter(offer -> speaksTheProtocol(offer) && !isExcluded(offer))
                 .flatMap(offer ->
@@ -733,8 +748,8 @@ final class RegisteredApplication implements Cloneable {
                 .filter(admitted.and(offer -> !isKeptOut(offer)))
                 .toList());
         if (present.isEmpty() && away.isEmpty() && !inUse.isEmpty()) {
-            // The rollout does not let any version serve yet. Keep the previous routes, so that requests still match
-            // this application and get a 503.
+            // The application has backends, but the rollout has not yet released any of their versions for traffic.
+            // Keep its previous routes reserved, so that requests get a 503 instead of going to another application.
             remembered(rank -> true).stream()
                     .filter(request ->
                             inUse.stream().allMatch(offer -> request.routes().isAllowedBy(offer.rights())))
@@ -746,7 +761,8 @@ final class RegisteredApplication implements Cloneable {
             }
         }
         for (Offer offer : away) {
-            // The backend has left the cluster but still serves traffic, so its routes keep their normal priority.
+            // This backend has left the cluster, but we still send requests to its endpoints. Claim its routes at the
+            // normal priority, replacing any lower-priority reservation for them.
             next.removeIf(request ->
                     request.rights().equals(offer.rights()) && request.routes().equals(offer.routes()));
             next.add(offer.request());
@@ -764,11 +780,11 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Returns the backends whose routes should be active. A new version's routes stay inactive until its rollout
-     * starts, because the old version cannot serve them.
+     * Returns the backends whose routes should be active. A backend is left out while its version waits for a rollout,
+     * because requests for any new routes would go to the old version, which cannot serve them.
      *
-     * <p>No route is deactivated on the basis of an outdated rollout plan, since another application could claim it in
-     * the meantime.
+     * <p>If the rollout plan predates the latest announcement, routes that are already active stay active. Releasing
+     * one by mistake, even briefly, would let another application claim it.
      */
     private List<Offer> serving(List<Offer> among) {
         return plan().split().groups().isEmpty()
@@ -782,10 +798,10 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Returns reservations for the application's routes. A reservation is a lower-priority copy that holds a route
-     * while it has no endpoints.
+     * Returns lower-priority copies of the application's route claims. Such copies keep the routes reserved after the
+     * application loses its endpoints.
      *
-     * @param ranks selects the routes by their current rank
+     * @param ranks selects the claims to copy, by their current priority
      */
     private Set<RouteClaim.Request> remembered(Predicate<Claimant.Rank> ranks) {
         Set<RouteClaim.Request> remembered = new LinkedHashSet<>();

@@ -47,12 +47,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Registry {
     /**
-     * How long tenants (members with join tokens) must wait for routes after a load balancer starts. The load balancer
-     * needs this time to learn who owns which routes. Otherwise a tenant could take someone else's route by announcing
+     * Maximum time for which tenants (members with join tokens) are denied routes after a load balancer starts. The
+     * load balancer first has to learn who owns which routes, or a tenant could take someone else's route by announcing
      * first.
      *
-     * <p>The wait starts with the first cluster view, and normally ends as soon as all backends have announced their
-     * applications. If the first view has no backends, the full wait applies, because backends may still be joining.
+     * <p>The time counts from the first cluster view. If that view contains backends, the wait ends early once all
+     * backends have announced their applications. If it contains none, they may still be joining, so the wait lasts the
+     * full time.
      */
     static final Duration LIMITED_WAIT = Duration.ofSeconds(5);
 
@@ -85,7 +86,10 @@ public final class Registry {
     private boolean leasesRestored;
     private boolean viewed;
     private boolean backendsInFirstView;
-    /** The end of the startup period during which tenants get no routes. Empty outside that period. */
+    /**
+     * After startup, tenants' routes are held back until it is clear who owns which routes. This is the deadline for
+     * that wait, or empty if the wait is not in progress.
+     */
     private Optional<Uptime> limitedWaitEnd = Optional.empty();
 
     /** @param applicationHeapBytes the heap budget for announced applications */
@@ -140,8 +144,8 @@ public final class Registry {
     }
 
     private void reportClaims(Plan next) {
-        // Do not report the claims while tenants are waiting for startup to end. Until then, the plan does not show
-        // which tenant owns each port.
+        // During startup, tenants have to wait before they are given routes. Do not report the claims while any tenant
+        // is waiting, because the plan does not yet show which tenant owns each port.
         if (claimsListener != null
                 && next.routes() != reportedRoutes
                 && !(next.policy().limitedWait() && applications().claims().hasLimitedClaims())) {
@@ -177,8 +181,8 @@ public final class Registry {
         boolean firstView = !viewed;
         viewed = true;
         Uptime now = now().uptime();
-        // At startup, delay the tenants' routes until route ownership is clear. No delay is needed if ownership was
-        // restored from disk.
+        // Right after startup, we do not know who owns which routes, so a tenant could take someone else's route by
+        // announcing first. Hold back the tenants' routes for a while, unless ownership was restored from disk.
         if (firstView && !leasesRestored && sources().away().isEmpty()) {
             limitedWaitEnd = Optional.of(now.plus(LIMITED_WAIT));
             backendsInFirstView = view.members().stream().anyMatch(member -> member.role() == Role.BACKEND);
@@ -251,8 +255,9 @@ public final class Registry {
     }
 
     /**
-     * Computes which routes to unblock when a member deliberately removes an application. When an application
-     * disappears, its protected routes answer 503 until they are unblocked.
+     * Computes which routes to unblock after a member has deliberately removed an application. When an application
+     * disappears, its protected routes are blocked and answer 503, so that requests cannot fall through to an
+     * unprotected application. A deliberate removal ends that precaution.
      *
      * @param application the application, or a placeholder with its name; see {@link Inquiry.Question#REOPENING}
      * @return the changes to pass to {@link #mergeClosedPaths}, or empty if the member has not sent an announcement yet
@@ -275,9 +280,9 @@ public final class Registry {
                         name -> byName && applications.waitsForRemoval(name),
                         clock.instant()));
         if (!byName) {
-            // The backend is removing only its own endpoint, not the whole application. A route must stay blocked in
-            // two cases: the route was announced with permissions other than this backend's, or another backend of the
-            // application is temporarily absent.
+            // Each removal unblocks a protected route. This backend is withdrawing only its own endpoint, so it must
+            // not unblock routes that others may still need. Keep a route blocked if it was announced by a backend with
+            // different permissions, or if another backend of the application is temporarily absent.
             removals.removeIf(entry -> !entry.rights().equals(rights)
                     || Optional.ofNullable(applications.applications().get(entry.name()))
                             .filter(shared -> !shared.retained().isEmpty())
@@ -287,8 +292,8 @@ public final class Registry {
     }
 
     /**
-     * Merges entries into the list of blocked routes, which protects the routes of missing applications. If two entries
-     * conflict, the newer entry wins.
+     * Merges entries into the list of routes that answer 503 while their application is missing, instead of falling
+     * through to another application. If two entries conflict, the newer one wins.
      *
      * @param entries entries from disk, from another load balancer, or from {@link #removals}
      */
@@ -297,9 +302,9 @@ public final class Registry {
     }
 
     /**
-     * Rebuilds the list of blocked routes from the saved {@code backends}, without restoring any endpoints. This is
-     * needed after an upgrade, because older releases did not save the list. Call it after {@link #policy} and before
-     * the first announcement.
+     * Derives the list of routes to block (see {@code closedPaths}) from the announcements of the saved {@code
+     * backends}, without restoring any endpoints. The list is normally read from disk, but older releases did not save
+     * it. Call this after {@link #policy} and before the first announcement.
      */
     public void closePathsOf(List<SavedBackend> backends) {
         backends.forEach(currentPlanner().intake()::closePathsOf);
@@ -307,16 +312,17 @@ public final class Registry {
     }
 
     /**
-     * Returns the routes to block when a protected application is gone. A blocked route answers 503, so requests cannot
-     * fall through to an unprotected application. The list is saved to disk and announced to parent load balancers.
+     * Returns the routes that must answer 503 whenever the access-protected application that serves them is gone.
+     * Otherwise, a request for {@code /admin} could fall through to an unprotected application at {@code /}. The list
+     * is saved to disk and announced to parent load balancers.
      */
     public List<ClosedPath> closedPaths() {
         return applications().closed().all();
     }
 
     /**
-     * Returns the protected paths to share with other load balancers. Paths that current members announce are omitted,
-     * because the peers already know them.
+     * Returns the entries of {@link #closedPaths} to send to other load balancers. An entry is left out if they can
+     * derive it themselves from the backends' current announcements.
      */
     public List<ClosedPath> closedPathsToShare() {
         return applications().closed().toShare();
@@ -344,7 +350,10 @@ public final class Registry {
                 : Effects.NONE;
     }
 
-    /** Adds or replaces an application that was announced without a backend process. */
+    /**
+     * Adds or replaces a leased endpoint, which is one that was registered through the admin API instead of being
+     * announced by a backend.
+     */
     public boolean leased(LeasedEndpoint application) {
         return update(sources().with(new Source.Lease(application)));
     }
@@ -352,7 +361,8 @@ public final class Registry {
     /**
      * Restores the leased applications of a previous run. Must be called before the first cluster view.
      *
-     * <p>The restored leases show who owns which routes, so tenants get their routes without the usual startup delay.
+     * <p>After a start, tenants normally have to wait for their routes, because it is not yet known who owns which
+     * route. Restored leases supply that information, so the wait is skipped.
      */
     public void restoreLeased(List<LeasedEndpoint> applications) {
         applications.forEach(this::leased);
@@ -362,15 +372,17 @@ public final class Registry {
     /**
      * Removes a leased endpoint, which then receives no more requests.
      *
-     * @param deleted whether the lease was ended explicitly. If not, its routes are remembered for a while
+     * @param deleted true if the lease was ended on purpose. If false, the endpoint may come back, so its routes are
+     *     remembered for a while
      */
     public boolean leaseEnded(String id, boolean deleted) {
         return sources().get(id) instanceof Source.Lease && update(sources().without(id, deleted));
     }
 
     /**
-     * Removes all endpoints whose credential is no longer valid, and rejects that credential from now on. Protected
-     * routes stay blocked; see {@link ClosedPaths}. Call this whenever the set of valid credentials changes.
+     * Removes all endpoints whose credential is no longer valid, and rejects that credential from now on. If this
+     * leaves a protected route without an application, the route is blocked rather than released; see {@link
+     * ClosedPaths}. Call this whenever the set of valid credentials changes.
      *
      * @param check tests whether a credential is valid
      * @return the endpoint addresses that are no longer in use
@@ -411,8 +423,9 @@ public final class Registry {
     }
 
     /**
-     * Replaces the operator's policy and revalidates the affected applications. The new policy cannot change the
-     * retention settings or allow a previously forbidden endpoint.
+     * Replaces the operator's policy and revalidates the affected applications. Two parts of the old policy remain in
+     * force regardless of {@code next}: the retention settings are kept, and endpoints that were forbidden stay
+     * forbidden.
      */
     public boolean policy(RegistryPolicy next) {
         return update(planner.policy().with(next));
@@ -430,8 +443,8 @@ public final class Registry {
     /** Replaces the certificates of TLS listeners. */
     public boolean material(TlsMaterial next) {
         update(planner.policy().with(next));
-        // Always report a change. Even if the new TlsMaterial equals the old one, its self-signed certificate may have
-        // been renewed.
+        // Comparing the old and new TlsMaterial does not detect a renewal of the self-signed certificate, so always
+        // report a change.
         return record(true);
     }
 
@@ -459,8 +472,9 @@ public final class Registry {
         return sources().away().stream()
                 .filter(known -> inUse.contains(known.handle()))
                 .flatMap(known -> known.saved(now).stream())
-                // Skip backends that are configured to use a tunnel. Even if our direct connection to such a backend is
-                // private, another load balancer's connection might cross the Internet.
+                // Omit backends that are configured to use a tunnel. An absent backend has no tunnel to the recipient
+                // of this list, so the recipient would connect directly. That connection might cross the Internet, even
+                // if ours stays on a private network.
                 .filter(saved -> saved.announcement().tunnel() == TunnelMode.OFF)
                 .map(Registry::forOtherHosts)
                 .toList();
@@ -486,8 +500,8 @@ public final class Registry {
      * are skipped.
      */
     public boolean adopt(List<SavedBackend> backends) {
-        // Do not restart the backends' expiry timers. If we did, two load balancers could keep a dead backend alive
-        // forever by passing it back and forth.
+        // Measure each backend's time to expiry from when it was last seen, not from this import. Otherwise two load
+        // balancers could keep a dead backend listed forever by importing it from each other.
         return addAway(backends, true);
     }
 
@@ -515,8 +529,8 @@ public final class Registry {
         Moment now = plan().time();
         return sources()
                 .members()
-                // After startup, tenants must wait before they get routes. Do not save their backends during the wait.
-                // After a restart, the saved routes would be served without ever having been granted.
+                // For a while after startup, tenants are not given routes. Do not save their backends during that time.
+                // The next run would assume that the saved routes had been granted, and would serve them.
                 .filter(known -> known.isTrusted() || limitedWaitEnd.isEmpty())
                 .sorted(Comparator.comparingInt(this::turnInNextRun))
                 .flatMap(known -> known.saved(now).stream())
@@ -524,8 +538,9 @@ public final class Registry {
     }
 
     /**
-     * Returns the sort key for restoring a backend after a restart; lower keys come first. A route goes to the first
-     * tenant that requests it. To preserve route ownership, tenants with rejected routes are restored last.
+     * Returns the sort key for restoring a backend after a restart; lower keys come first. The order matters because a
+     * route goes to the first tenant that requests it. A tenant whose request for a route was rejected is therefore
+     * restored last, so that it cannot take the route from the current owner.
      */
     private int turnInNextRun(MemberSource known) {
         if (known.isTrusted()) {
@@ -565,8 +580,8 @@ public final class Registry {
         if (!reachability.checked(endpoint, reachable, now().uptime())) {
             return false;
         }
-        // Invalidate the cached plan even if the endpoint is unused. Previews are based on this plan, and a previewed
-        // change might use the endpoint.
+        // Invalidate the cached plan even if no route currently uses the endpoint. The plan is also the basis for
+        // previews of configuration changes, and such a change might start using the endpoint.
         plan = null;
         return currentPlanner().applications().setUnreachable(reachability.unreachable());
     }
@@ -622,8 +637,9 @@ public final class Registry {
     }
 
     /**
-     * Returns whether tenants must still wait for their routes because this load balancer has just started. Once the
-     * wait has ended, it never restarts.
+     * Returns whether tenants' routes are still being held back after startup, while this load balancer learns who owns
+     * which routes. The wait ends when all backends have announced their applications, or after a timeout. Members that
+     * join later do not restart it.
      */
     private boolean limitedMembersWait() {
         boolean allAnnounced = backendsInFirstView && settled();

@@ -16,8 +16,8 @@ import java.util.Set;
 /**
  * All operator settings that affect the registry.
  *
- * <p>The registry reads application settings from {@link ClaimPolicy#defaults}, not from {@code shared}.
- *
+ * @param claims the rules for claiming routes, and also the operator's application settings; see {@link
+ *     ClaimPolicy#defaults}
  * @param forbiddenEndpoints addresses that members must not announce, such as this load balancer's admin address. A
  *     wildcard matches every address of this host
  * @param shared the operators' overrides for endpoints, members and maintenance
@@ -39,8 +39,10 @@ public record RegistryPolicy(
     }
 
     /**
-     * Returns the names of the applications that must be validated again when switching between this policy and {@code
-     * other}. An empty {@code Optional} means all applications.
+     * Determines which applications must be validated again when switching between this policy and {@code other}.
+     *
+     * @return the names of those applications, or {@code Optional.empty()} if the change is global and every
+     *     application must be validated again
      */
     Optional<Set<String>> judgesOtherwise(RegistryPolicy other) {
         return claims.equals(other.claims.with(claims.defaults()))
@@ -50,8 +52,10 @@ public record RegistryPolicy(
     }
 
     /**
-     * Returns the names of the applications whose upstreams may change under the other policy. An empty {@code
-     * Optional} means that every application may be affected.
+     * Determines which applications may be affected by switching to the other policy.
+     *
+     * @return the names of those applications, or {@code Optional.empty()} if the change is global and may affect them
+     *     all
      */
     Optional<Set<String>> differences(RegistryPolicy other) {
         Optional<Set<String>> judged = judgesOtherwise(other);
@@ -64,12 +68,13 @@ public record RegistryPolicy(
     }
 
     /**
-     * How long applications and backends are remembered after they leave.
+     * How long applications and backends are remembered after they leave the cluster. A backend's applications may keep
+     * running after it has left, so they can still be sent requests.
      *
      * @param rememberFor how long an application without endpoints keeps its routes, so that clients get 503 instead of
-     *     404. Also, how long a departed backend is kept once it is unreachable
-     * @param away how long to keep using a backend that left unexpectedly, provided that it stays reachable and has no
-     *     replacement
+     *     404. Also, how long a departed backend is kept once its endpoints are unreachable
+     * @param away how long to keep using a backend that left unexpectedly, provided that its endpoints stay reachable
+     *     and it has no replacement
      * @param restart how long to keep a backend that announced its shutdown; long enough for a restart
      */
     public record Retention(Duration rememberFor, Duration away, Duration restart) {
@@ -77,7 +82,11 @@ public record RegistryPolicy(
             return new Retention(Duration.ofMinutes(10), Duration.ofDays(1), Duration.ofMinutes(1));
         }
 
-        /** Returns how long a backend is kept after it has left the cluster. */
+        /**
+         * Returns how long the load balancer keeps a backend's endpoints after the backend has left the cluster.
+         *
+         * @param saidGoodbye whether the backend announced its shutdown, as opposed to disappearing
+         */
         Duration afterLeaving(boolean saidGoodbye) {
             return saidGoodbye ? restart : away;
         }
@@ -119,7 +128,10 @@ public record RegistryPolicy(
                     identityProxies);
         }
 
-        /** Creates settings under which tenants can shorten timeouts but not extend them. */
+        /**
+         * Creates settings in which {@code timeouts} are both the defaults and the longest timeouts that a tenant's
+         * application may request.
+         */
         public Forwarding(
                 InetAddress listenAddress, LimitSpec limits, TimeoutSpec timeouts, List<String> trustedProxies) {
             this(

@@ -14,8 +14,8 @@ import java.util.stream.Stream;
  * announced.
  */
 public enum RegistryProblem implements ProblemCode {
-    // Problems with an endpoint's address. ADDRESS_REFUSED and ENDPOINT_ADDRESS_REFUSED report the refusal. The other
-    // codes in this group give its cause.
+    // Problems with an endpoint's address. The first two codes say that an endpoint was left out because of its
+    // address. The codes after them say what is wrong with the address.
     ADDRESS_REFUSED(
             leftOut("The endpoint on {source} is left out.", "Check {setting} and application-port on that machine.")),
     ENDPOINT_ADDRESS_REFUSED(leftOut(
@@ -203,8 +203,9 @@ public enum RegistryProblem implements ProblemCode {
             "No version is allowed to receive requests, so clients get 503: {state}.",
             "Start a version that is allowed to receive requests, or promote one.")),
 
-    // Problems with protective filters, such as passwords. An unprotected endpoint is reported with two codes: a remedy
-    // (PROTECTED_UNTIL_*) and a cause (PROTECTION_DIFFERS or CONTAINER_*_OLDER).
+    // An endpoint gets no requests if it lacks the filters that protect its application, such as a password. The report
+    // combines two of the following codes: a cause (PROTECTION_DIFFERS or CONTAINER_*_OLDER) and a remedy
+    // (PROTECTED_UNTIL_*).
     PROTECTED_UNTIL_PROMOTED(leftOut("", "To apply this version's filters, run 'scrimp promote {name} {version}'.")),
     PROTECTED_UNTIL_REMOVED(leftOut(
             "",
@@ -445,9 +446,10 @@ public enum RegistryProblem implements ProblemCode {
     }
 
     /**
-     * Defines a warning that an application's routes are blocked. The message text comes from the underlying cause.
+     * Defines a warning that an application's routes are blocked. Its message is left empty, because it is combined
+     * with another problem that gives the cause.
      *
-     * @param remedy the first words of the hint
+     * @param remedy the start of the hint, which continues with "run 'scrimp remove ...'"
      */
     private static Definition closed(String remedy) {
         String hint = remedy + " run 'scrimp remove {name}' to let other applications receive its requests.";

@@ -82,8 +82,8 @@ public record RegistryStatus(
     }
 
     /**
-     * Returns whether this load balancer appears to be cut off from its backends. This is assumed when a member has
-     * gone missing and no announced endpoints remain.
+     * Returns whether this load balancer appears to be cut off from its backends. This is assumed if it has lost
+     * contact with at least one cluster member and no longer has any endpoint that a backend announced.
      */
     public boolean isCutOff() {
         return !hasAnnouncedEndpoints()

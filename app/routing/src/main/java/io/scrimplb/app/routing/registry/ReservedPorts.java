@@ -9,8 +9,9 @@ import java.util.Optional;
 /** Prevents applications from claiming the ports that the load balancer needs for its name server and for HTTP/3. */
 record ReservedPorts(ClaimTable claims, RegistryPolicy policy) {
     /**
-     * Returns why a port is unavailable to TCP or UDP applications, or empty if it is not reserved. Must be called
-     * after the protocol of each TCP port has been decided.
+     * Returns why a port is reserved and thus unavailable to TCP or UDP applications, or empty if it is not. HTTP/3
+     * reserves the UDP port with the same number as each HTTPS port, so the protocols of the TCP ports must be decided
+     * before this call.
      */
     Optional<Obstacle> reason(ListenPort port) {
         if (policy.forwarding()
@@ -29,8 +30,9 @@ record ReservedPorts(ClaimTable claims, RegistryPolicy policy) {
     }
 
     /**
-     * Checks whether a tenant's HTTPS route conflicts with a UDP application. With HTTP/3, an HTTPS listener uses its
-     * port number for both TCP and UDP. The route is refused if a higher-priority application needs the UDP port.
+     * Checks whether a tenant's HTTPS route must be refused because of a UDP application. If HTTP/3 is enabled, serving
+     * HTTPS on a TCP port also occupies the UDP port with the same number. The route is refused if an application with
+     * higher priority has claimed that UDP port.
      *
      * @return the reason for the refusal, or empty if the route is allowed
      */

@@ -13,21 +13,22 @@ import java.util.function.Predicate;
 /**
  * Keeps an application's endpoints after their backends have left the cluster. Immutable.
  *
- * <p>An application usually keeps running when the Scrimp backend process crashes, restarts or loses contact. Its
- * endpoints therefore stay in use until another backend replaces them. Canaries and standby versions do not count as
- * replacements.
+ * <p>A backend is only the Scrimp process that announces an application. When it crashes, restarts or loses contact,
+ * the application itself usually keeps running. Its endpoints therefore stay in use until another backend replaces
+ * them. Canaries and standby versions do not count as replacements.
  *
  * @param all the last announcement of each departed backend, oldest first
- * @param needed equal to {@code all} until a replacement takes over, and empty afterwards
- * @param inUse the reachable subset of {@code needed}
+ * @param needed the announcements that have not been replaced yet: either all of them or none
+ * @param inUse those in {@code needed} that are reachable, and so get requests
  * @param end when the endpoints will stop getting requests; empty until a replacement appears
  */
 record RetainedOffers(List<Offer> all, List<Offer> needed, List<Offer> inUse, Optional<Uptime> end) {
     static final RetainedOffers NONE = new RetainedOffers(List.of(), List.of(), List.of(), Optional.empty());
 
     /**
-     * How long the endpoints of absent backends keep receiving requests after a replacement has appeared. Without this
-     * overlap, the first backend to reconnect after an outage would get the entire load.
+     * A backend that drops out of the cluster may still be running, so its endpoints can stay in use until a
+     * replacement appears. This is how long they stay in use after that. Without the overlap, the first backend to
+     * rejoin after an outage would get the entire load.
      */
     static final Duration OVERLAP = Duration.ofSeconds(3);
 
@@ -57,8 +58,9 @@ record RetainedOffers(List<Offer> all, List<Offer> needed, List<Offer> inUse, Op
     }
 
     /**
-     * Returns a copy in which the departed backends get no more requests. They are still remembered, in case their
-     * replacements leave too.
+     * Returns a copy in which the endpoints of departed backends get no more requests, now that other backends have
+     * replaced them. They may still be running, so they are remembered as a fallback in case the replacements leave
+     * too.
      */
     RetainedOffers inReserve() {
         return new RetainedOffers(all, List.of(), List.of(), Optional.empty());
@@ -79,9 +81,9 @@ record RetainedOffers(List<Offer> all, List<Offer> needed, List<Offer> inUse, Op
         List<Offer> successors = present.stream().filter(heldBack.negate()).toList();
         Set<InetSocketAddress> known = new HashSet<>();
         present.forEach(offer -> known.addAll(offer.endpoints()));
-        // Forget a departed backend if a current member has taken over its address. Also forget it if its successor has
-        // different token rights. Keeping the old routes could send the successor requests that its token does not
-        // allow.
+        // Forget a departed backend if a current backend now uses its address. Also forget it if the current backends'
+        // join tokens do not match its rights or routes. Its routes lead to all of the application's endpoints, so
+        // keeping them could send a current backend requests that its token does not allow.
         List<Offer> valid = all.stream()
                 .filter(offer -> Collections.disjoint(known, offer.endpoints())
                         && present.stream().allMatch(other -> offer.routes().isAllowedBy(other.rights()))

@@ -18,17 +18,18 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Lists the applications and endpoints that must not take over when a protected application stops. Immutable.
+ * Lists the applications and endpoints that must not take over when an access-protected application stops. Immutable.
  *
  * <p>Suppose that application A serves {@code /admin} with a password, and application B requests the same route
  * without one. If A stops, the route is blocked until A's replacement is deployed; see {@link ClosedPath}. Listing B
  * here ensures that B is not mistaken for the replacement. The list survives restarts.
  *
- * @param waiting the excluded competitors, such as B. An endpoint of A is listed too if it has conflicting filters or a
- *     different tenant
- * @param earlier other tenants' applications that claimed a route before A, and may keep it
- * @param containers describes the newest container of each {@linkplain Claims#tenant tenant}. Older containers with
- *     different filters are always excluded
+ * @param waiting the competitors that must not take over. These are other applications, such as B, and endpoints that
+ *     use A's name but have conflicting filters or belong to another tenant
+ * @param earlier the applications that are exempt from the block, because they belong to other tenants and claimed a
+ *     route before A did
+ * @param containers for each {@linkplain Claims#tenant tenant}, the filters and creation time of its newest container
+ *     that runs A. That tenant's older containers get no requests if their filters differ
  */
 public record Rivals(
         @JsonInclude(NON_DEFAULT) List<Rival> waiting,
@@ -37,8 +38,8 @@ public record Rivals(
     public static final Rivals NONE = new Rivals(List.of(), List.of(), Map.of());
 
     /**
-     * Maximum size of each of the two lists of competitors, {@code waiting} and {@code earlier}. Further competitors
-     * are not recorded.
+     * Maximum number of entries in {@code waiting}, and likewise in {@code earlier}. Entries beyond the limit are
+     * dropped.
      */
     static final int MAX_LISTED = 20;
 
@@ -84,17 +85,18 @@ public record Rivals(
     }
 
     /**
-     * Identifies an excluded endpoint. An endpoint is excluded if it belongs to another tenant, or if its filters
-     * conflict with the active endpoint's filters.
+     * Identifies an endpoint that is excluded from an application's traffic. Either it belongs to a different tenant
+     * than the application, or its filters conflict with those of the active endpoint, whose settings are in effect.
      *
-     * <p>A filter conflict ends when the active endpoint adopts the excluded definition, or when an operator promotes
-     * the excluded version.
+     * <p>An exclusion for conflicting filters ends when the active endpoint switches to the excluded endpoint's routes
+     * and settings, or when an operator promotes the excluded endpoint's version.
      *
      * @param definition the excluded endpoint's {@link Offer#definitionHash}
      * @param endpoints the excluded endpoint's {@link Offer#endpointsHash}
-     * @param inForce the active endpoint's {@code endpointsHash} when the exclusion began; empty unless the reason is a
-     *     filter conflict
-     * @param decidedAt the value of {@link RolloutState#decidedAt} when the exclusion began
+     * @param inForce the active endpoint's {@code endpointsHash} when the exclusion began, or empty if the reason is a
+     *     different tenant
+     * @param decidedAt the value of {@link RolloutState#decidedAt} when the exclusion began; only later promotions
+     *     count
      */
     private record Mark(String definition, String endpoints, String inForce, long decidedAt, String source)
             implements Rival {
@@ -139,22 +141,25 @@ public record Rivals(
                 latest);
     }
 
-    /** Returns true if no competitors and no containers are recorded, so that nothing can be excluded. */
+    /**
+     * Returns true if this object cannot exclude anything from traffic: it lists no competing applications or
+     * endpoints, and no filters that containers are required to have.
+     */
     boolean isEmpty() {
         return waiting.isEmpty() && containers.isEmpty();
     }
 
     /**
-     * Returns a copy that also includes what {@code other} knows about containers. If both have information for the
-     * same tenant, the newer information wins.
+     * Returns a copy that includes {@code other}'s records of which filters each tenant's containers use. If both
+     * objects have a record for the same tenant, the newer one wins.
      */
     Rivals withContainersOf(Rivals other) {
         return and(new Rivals(List.of(), List.of(), other.containers));
     }
 
     /**
-     * Returns a copy that remembers the filters of the containers now in use. From then on, older containers with
-     * different filters get no requests.
+     * Returns a copy that records which filters the application's current containers declare. An older container that
+     * declares different filters then gets no requests, so that it cannot bring back outdated access rules.
      *
      * @param owner the tenant or operator that runs the containers. Nobody else's containers are affected
      * @param present the filters, and the creation time of the newest container
@@ -206,11 +211,13 @@ public record Rivals(
     }
 
     /**
-     * Returns a copy that excludes an endpoint for having the wrong filters.
+     * Returns a copy that excludes an endpoint from traffic because its filters differ from those in effect for the
+     * application.
      *
      * @param rival the endpoint to exclude
      * @param inForce the endpoint whose filters are in effect
-     * @param decidedAt when the operator last made a rollout decision. Only a later promotion can lift the exclusion
+     * @param decidedAt the time of the operator's latest rollout decision. The operator can lift the exclusion by
+     *     promoting the endpoint's version, but only a promotion after this time counts
      */
     Rivals withWaiting(Offer rival, Offer inForce, long decidedAt) {
         boolean hasRoom = marksOf(rival).count() < MAX_MARKS_PER_DEFINITION;
@@ -223,8 +230,8 @@ public record Rivals(
     }
 
     /**
-     * Returns whether all endpoints of {@code offer} are excluded from traffic. Exclusions are matched by routes and
-     * settings. An endpoint therefore stays excluded even if its address, version or backend changes.
+     * Returns whether all endpoints of {@code offer} are excluded from traffic. An excluded endpoint is recognized by
+     * the routes and settings that it announces, so it cannot escape by changing its address, version or backend.
      */
     boolean keepsOut(Offer offer) {
         return !isEmpty()
@@ -239,8 +246,9 @@ public record Rivals(
     }
 
     /**
-     * Returns the value that {@link RolloutState#decidedAt} had when the endpoint was excluded. Only a later decision,
-     * such as a promotion, can readmit the endpoint. Returns empty if the endpoint is not excluded.
+     * If the endpoint is excluded from traffic, returns the time of the operator's last rollout decision before the
+     * exclusion ({@link RolloutState#decidedAt}). Otherwise returns empty. The operator can readmit the endpoint, for
+     * example by promoting its version, but only a decision after the returned time counts.
      */
     OptionalLong leftOutAfter(Offer entry) {
         Optional<ContainerProtection> newer = newerThan(entry);
@@ -253,8 +261,9 @@ public record Rivals(
     }
 
     /**
-     * Returns a copy that readmits the endpoints of approved versions. An operator approves a version with a command
-     * such as {@code scrimp promote}. Other tenants' endpoints are never readmitted.
+     * Returns a copy in which endpoints excluded for conflicting filters get traffic again, if the operator has since
+     * approved their version with a command such as {@code scrimp promote}. Approval has no effect on endpoints that
+     * were excluded for belonging to another tenant.
      *
      * @param entries the application's endpoints
      */
@@ -274,9 +283,9 @@ public record Rivals(
     }
 
     /**
-     * Returns whether the active endpoint now announces a definition that was previously rejected. Suppose that
-     * endpoint B was excluded for having different filters than the active endpoint A. If A then switches to B's
-     * filters, the change is evidently intended.
+     * Returns whether {@code offer} comes from an active endpoint that has switched to the definition of an excluded
+     * one. Suppose that endpoint B gets no traffic because its filters differ from those of the active endpoint A. If A
+     * then switches to B's filters, those filters are evidently intended, and B need no longer be excluded.
      */
     private boolean isAdoptedBy(Offer offer) {
         return !offer.endpoints().isEmpty()
@@ -303,7 +312,10 @@ public record Rivals(
         });
     }
 
-    /** Returns a copy that readmits all endpoints with the same routes and settings as {@code offer}. */
+    /**
+     * Returns a copy in which endpoints with the same routes and settings as {@code offer} are no longer excluded from
+     * traffic.
+     */
     Rivals without(Offer offer) {
         return without(mark -> mark.hasDefinitionOf(offer));
     }

@@ -27,14 +27,14 @@ import java.util.stream.Stream;
 /**
  * Assigns hosts and paths to applications, resolving conflicts by priority.
  *
- * <p>Among tenants, a host belongs to whoever has the most specific token. Other tenants cannot use any path or port on
- * that host, because they would receive the host's cookies.
+ * <p>Each tenant has a token that lists the domains it may use. Among tenants, a host belongs to the one whose token
+ * names it most specifically. Other tenants cannot use any path or port on that host, because they would receive the
+ * host's cookies.
  *
- * <p>The operator outranks tenants. If the operator serves {@code shop.example.com}, a tenant with a token for {@code
- * *.example.com} cannot even use {@code shop.example.com/login}.
- *
- * <p>However, an operator's wildcard does not reserve subdomains. If the operator serves {@code *.example.com}, a
- * tenant with a token for {@code shop.example.com} still gets that host.
+ * <p>A route of the operator excludes a tenant if its host is at least as specific as the tenant's domain. If the
+ * operator serves {@code shop.example.com}, a tenant with a token for {@code *.example.com} cannot use any path on that
+ * host. Conversely, if the operator serves {@code *.example.com}, a tenant with a token for {@code shop.example.com}
+ * gets that host.
  */
 final class RouteAssignment {
     /**
@@ -65,7 +65,8 @@ final class RouteAssignment {
     private final Map<ClaimOnHost, Optional<Obstacle>> refusals = new HashMap<>();
 
     /**
-     * Examples of blocked routes for use in warnings, by application. Only the first blocked path of each host is kept.
+     * Maps each application whose routes are blocked to a sample of those routes, one per host, for quoting in
+     * warnings.
      */
     private final Map<String, List<Route>> closedRoutes = new HashMap<>();
 
@@ -143,8 +144,8 @@ final class RouteAssignment {
                         new EarlierRoutes(port.number(), before.getOrDefault(port.number(), List.of()))));
         assignment.settlePorts();
         claims.preferProtocolsOfFiles();
-        // Assign the ports again, because giving priority to a tenant's application file may have changed a port's
-        // protocol.
+        // The previous call may have changed which protocol takes priority on a port, so choose each port's protocol
+        // again.
         assignment.settlePorts();
         claims.hosts().forEach(assignment::assign);
         Stream.concat(assignment.logins.hosts().stream(), tokens.domains().stream())
@@ -158,8 +159,9 @@ final class RouteAssignment {
     }
 
     /**
-     * Adds the route for the web console. On all other ports, blocks the console's host name so that wildcard routes
-     * cannot match it.
+     * Routes the web console's host name to the console on the default port, if this load balancer serves the console.
+     * Everywhere else the name is blocked, so that an application with a wildcard route cannot receive requests meant
+     * for the console.
      */
     private void routeConsole(String host, ClaimPolicy policy) {
         int own = policy.servesConsole() ? policy.defaultListenPort() : -1;
@@ -245,8 +247,9 @@ final class RouteAssignment {
     }
 
     /**
-     * Returns the permissions of each HTTPS host's owner. If the operator serves any path on a host, the operator is
-     * the owner and the permissions are unlimited. TLS passthrough hosts are omitted.
+     * Maps each host for which this load balancer terminates TLS to the permissions of its owner. The owner is the
+     * operator, whose permissions are unlimited, if one of the operator's applications serves any path on the host.
+     * Otherwise it is the tenant that serves the host.
      */
     Map<String, Claims> rightsByHost() {
         Map<String, Claims> rights = new HashMap<>();
@@ -257,10 +260,10 @@ final class RouteAssignment {
     }
 
     /**
-     * Chooses a protocol for each port that is used only by tenants. Rejected routes are ignored.
+     * Chooses a protocol for each port that is used only by tenants, based on their routes that have not been rejected.
      *
-     * <p>In a conflict, a tenant has priority if its token lists the port explicitly. Among such tenants, HTTP and TLS
-     * have priority over raw TCP, which cannot share a port.
+     * <p>If tenants want different protocols on a port, those whose tokens list the port explicitly come first. If they
+     * also disagree, HTTP and TLS win over raw TCP, which would take the whole port for one application.
      */
     private void settlePorts() {
         Map<ListenPort, List<RouteClaim>> admitted = new HashMap<>();
@@ -305,8 +308,9 @@ final class RouteAssignment {
         List<RouteClaim> admitted =
                 onHost.stream().filter(claim -> refusal(host, claim).isEmpty()).toList();
         if (admitted.size() < onHost.size() && !limitedWait) {
-            // Decide again whether to terminate TLS for the host, this time ignoring rejected claims. This is skipped
-            // during startup, when tenants' claims are rejected only temporarily.
+            // Whether to terminate TLS for the host was decided from all route claims, but some have now been rejected.
+            // Decide again from the rest. Do not do so while limitedWait is set: just after startup, all tenants'
+            // claims are rejected, but only temporarily.
             onHost.stream().map(claims::port).distinct().forEach(port -> port.settle(host, admitted));
         }
         for (RouteClaim claim : onHost) {
@@ -335,7 +339,8 @@ final class RouteAssignment {
      * a route only for {@code /api}. Without the 404 routes, its other paths would go to whoever serves {@code
      * *.example.com}.
      *
-     * <p>Every port of the wildcard is covered, because browsers send a host's cookies to all ports.
+     * <p>The host is shielded even on ports that only the wildcard route uses. Browsers send a host's cookies to all
+     * ports, so the other tenant could otherwise collect them there.
      */
     private void blockWildcards(String host, List<RouteClaim> held) {
         if (limitedWildcards.isEmpty()) {
@@ -363,8 +368,9 @@ final class RouteAssignment {
                         && other.paths().contains("/")
                         && claims.port(other).forwards(other.kind(), above)
                         && refusal(above, other).isEmpty()) {
-                    // This wildcard route legitimately catches every path on the host. Requests cannot reach a broader
-                    // wildcard, so the port needs no 404 route.
+                    // A 404 route keeps the host's requests away from wildcard routes that must not serve it. This port
+                    // needs none: the current wildcard route may serve the host and matches every path, so no request
+                    // falls through to a broader wildcard.
                     settled.add(other.port());
                 }
             }
@@ -409,8 +415,9 @@ final class RouteAssignment {
     }
 
     /**
-     * Filters out paths that are reserved for a different application. For example, {@code /admin} stays reserved after
-     * its password-protected application stops. See {@link Rivals}.
+     * Returns the paths that are not reserved for a different application. When a password-protected application stops,
+     * its path, such as {@code /admin}, stays reserved so that it is not served without the password. See {@link
+     * Rivals}.
      */
     private List<String> withoutClosed(String host, RouteClaim claim, List<String> paths, List<RouteClaim> admitted) {
         Set<ClosedPaths.Key> entries = obstacles.get(claim.claimant().application());
@@ -563,10 +570,11 @@ final class RouteAssignment {
     }
 
     /**
-     * Returns whether a tenant loses {@code host} to a competitor. The more specific domain takes priority, so {@code
-     * shop.example.com} beats {@code *.example.com}.
+     * Returns whether a tenant must give up {@code host} to a competitor. This depends on how specific the domain in
+     * the tenant's token is; {@code shop.example.com} is more specific than {@code *.example.com}.
      *
-     * <p>A tenant is ranked by the domain in its token. The operator is ranked by the host in its route, and wins ties.
+     * <p>If the competitor is another tenant, it wins if its own token names a more specific domain. If it is the
+     * operator, it wins if the host in its route is at least as specific.
      *
      * @param claim the tenant's requested routes
      * @param other the competitor's requested routes
@@ -583,10 +591,10 @@ final class RouteAssignment {
     }
 
     /**
-     * Explains a name clash between a tenant's application and the operator's, such as {@code blog@example.com} and
-     * {@code blog}. Returns empty if the names do not clash.
+     * Explains why a tenant's application, such as {@code blog@example.com}, was denied a route that is held by the
+     * operator's application of the same name, {@code blog}. Returns empty if any other application holds the route.
      *
-     * @param holder the application that holds the disputed route
+     * @param holder the name of the application that holds the route
      */
     private static Optional<Obstacle> namesake(RouteClaim claim, String holder) {
         String name = claim.claimant().application();

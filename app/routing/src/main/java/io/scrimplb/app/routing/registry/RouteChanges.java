@@ -72,8 +72,8 @@ public final class RouteChanges {
     /**
      * Describes what clients would notice if the spec {@code next} replaced {@code old}.
      *
-     * @param changed the applications that the user is editing. These applications may lose a route without the user
-     *     being asked to confirm
+     * @param changed the applications that the user is editing. If one of them loses a route, that is taken to be
+     *     intended. If any other application does, the loss may be flagged for the user to confirm
      */
     static Effects of(ProxySpec old, ProxySpec next, Set<String> changed) {
         if (!old.listeners().equals(next.listeners())
@@ -143,8 +143,9 @@ public final class RouteChanges {
             if (!old.get().url().equals(next.get().url())) {
                 add(gains, called(next.get()) + " is served at ", next.get().url(), "");
                 if (old.get().port().equals(next.get().port())) {
-                    // The port has switched protocols, for example from HTTP to HTTPS. Clients that use the old URL
-                    // cannot even be redirected, so report that URL as lost.
+                    // A different URL on the same port means that the port has switched protocols, for example from
+                    // HTTP to HTTPS. Nothing answers the old protocol there, not even with a redirect, so report the
+                    // old URL as lost.
                     add(
                             losses,
                             called(old.get()) + " is no longer served at ",
@@ -180,8 +181,9 @@ public final class RouteChanges {
         Set<String> dropped = kinds(before.get(old.application()), Set.of(host));
         dropped.removeAll(kinds(after.get(next.get().application()), Set.of(host)));
         boolean exposes = !dropped.isEmpty() && !old.byDefault();
-        // Ask for confirmation if a route is taken over or loses its protection. Adding a longer path is not a
-        // takeover. For example, it is normal for one application to serve "/api" while another serves "/".
+        // Ask the user to confirm if the URL loses its access protection, or is taken from an application that the user
+        // is not editing. The latter does not apply if that application matched the URL only through a shorter prefix:
+        // it is normal to add an application at "/api" while another serves "/".
         add(
                 (taken && !old.byShorterPath()) || exposes ? toConfirm : losses,
                 loser + " loses ",
@@ -314,8 +316,9 @@ public final class RouteChanges {
     }
 
     /**
-     * Returns whether a new filter is certain to reject every request that the old filter rejected. Changes to users
-     * and passwords are ignored.
+     * Returns whether the filter {@code next} is at least as strict as {@code old}, or false if that cannot be
+     * determined. Individual users and passwords are not compared, so adding a user does not count as making a filter
+     * less strict.
      */
     private static boolean keeps(FilterSpec next, FilterSpec old) {
         boolean sameRequests = !(next instanceof ConditionalSpec)

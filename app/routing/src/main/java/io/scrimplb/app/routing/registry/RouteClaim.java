@@ -20,8 +20,8 @@ record RouteClaim(int port, Route.Kind kind, List<String> paths, Claimant claima
     }
 
     /**
-     * Returns whether {@code other} has the same port, rank and token rights. Between such claims, the earlier one
-     * wins.
+     * Returns whether {@code other} is for the same port, and its claimant has the same priority class and permissions.
+     * If two such claims conflict, the one that was made first wins.
      */
     boolean isPeerOf(RouteClaim other) {
         return listenPort().equals(other.listenPort())
@@ -42,7 +42,10 @@ record RouteClaim(int port, Route.Kind kind, List<String> paths, Claimant claima
                 && claimant.rights().equals(former.claimant.rights());
     }
 
-    /** Returns whether this claim continues {@code former}, with the same application, port, protocol and priority. */
+    /**
+     * Returns whether this claim has the same application, port, protocol and priority as {@code former}. The paths may
+     * differ.
+     */
     boolean resumes(RouteClaim former) {
         return port == former.port && kind == former.kind && claimant.compareTo(former.claimant) == 0;
     }

@@ -14,9 +14,8 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * An immutable list of an application's routes, as shown in the status. It has one element per host and path. To save
- * memory, elements are created on demand from {@link RouteSpec} objects. The specs are more compact because they share
- * their path lists.
+ * An immutable list of an application's routes, as shown in the status. It has one element for each combination of host
+ * and path. To save memory, it stores only the underlying {@link RouteSpec} objects and creates the elements on demand.
  */
 final class RouteList extends AbstractList<Route> implements RandomAccess {
     static final RouteList NONE = new RouteList(List.of(), Map.of());

@@ -83,8 +83,9 @@ final class RouteLookup {
     }
 
     /**
-     * Returns whether both lookups have the same listener on the port and the same routes for the host. The host is
-     * matched literally.
+     * Returns whether this lookup and {@code other} have the same listener on the port and the same routes for the
+     * host. Only routes declared for exactly this host string are compared, not wildcard routes that would also match
+     * it.
      */
     boolean isSameAt(RouteLookup other, ListenPort port, String host) {
         return Objects.equals(listeners.get(port), other.listeners.get(port))

@@ -84,9 +84,9 @@ final class RouteSet {
     }
 
     /**
-     * Returns the union of two route sets, or empty if the sets cannot be merged. Merging requires the same port and
-     * kind. The sets may differ in hosts or in paths, but not in both. The union must not exceed an application's
-     * limits on domains and paths.
+     * Returns the union of two route sets, or empty if one route set cannot represent it. A route set combines each of
+     * its hosts with each of its paths, so the two must have either the same hosts or the same paths, as well as the
+     * same port and kind. The result is also empty if the union has more domains or paths than an application may have.
      */
     Optional<RouteSet> with(RouteSet other) {
         if (equals(other) || other.isEmpty() || isEmpty()) {

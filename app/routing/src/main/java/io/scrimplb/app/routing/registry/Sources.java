@@ -136,8 +136,8 @@ final class Sources {
     }
 
     /**
-     * Returns a table without the {@code revoked} backends and leases. A backend that is still in the cluster stays
-     * listed until it leaves, but loses its applications.
+     * Returns a table in which the {@code revoked} backends and leases have no applications. Backends that are still in
+     * the cluster keep an empty entry until they leave. All other revoked entries are removed.
      */
     Sources withoutRevoked(List<Source.Announcer> revoked) {
         Map<String, Source> next = new LinkedHashMap<>(rows);
@@ -229,14 +229,15 @@ final class Sources {
             return this;
         }
         MemberSource next = known.withAnnouncement(announcement, facts);
-        // A restarted backend leaves a stale member behind, which we find by address. A tunnelled backend's address
-        // becomes known late, so repeat the search whenever 'facts' changes.
+        // If this backend has restarted, remove the entry from its previous run. Finding that entry requires the
+        // backend's address, which is part of 'facts'. For a tunnelled backend the address may not be known at first,
+        // so try again whenever 'facts' changes.
         return facts.equals(known.facts()) ? with(next) : with(next).withoutPreviousRunOf(next);
     }
 
     /**
-     * Removes the stale member that a backend leaves behind when it restarts. The stale member is found by comparing
-     * its host and application ports with {@code fresh}.
+     * A restarted backend rejoins the cluster as a new member, {@code fresh}. This method removes the entry left over
+     * from its previous run, which is recognized by its host and application ports.
      *
      * <p>Does nothing if the host runs several backends, because the match would be ambiguous.
      */
@@ -249,8 +250,9 @@ final class Sources {
     }
 
     /**
-     * Handles an announcement from a member that has already left the cluster view. The announcement is ignored unless
-     * it reports a shutdown or withdraws all applications.
+     * Handles an announcement that arrives after its sender has left the cluster. If it withdraws all applications, the
+     * member is forgotten. If it reports a shutdown, the time for which the member is remembered is shortened. Any
+     * other announcement is ignored.
      */
     Sources withLateAnnouncement(
             MemberSource known, Announcement late, RegistryPolicy.Retention retention, Uptime now) {
@@ -267,14 +269,15 @@ final class Sources {
     }
 
     /**
-     * Adds a backend that is currently outside the cluster. Its saved record comes from disk or from a peer. Skips a
-     * backend that is already known, has restarted, or left too long ago.
+     * Restores the record of a backend that has left the cluster, using a copy from disk or from a peer. The copy is
+     * ignored if the backend has since restarted, or left too long ago. If we already have a record, the copy is used
+     * only if it supplies a missing address.
      */
     Sources withAway(SavedBackend saved, Uptime now, Uptime until) {
         MemberSource known = find(saved.member());
         if (known != null) {
-            // If the backend left before connecting to us, we have no verified address for it. Use the saved record
-            // only if it supplies the missing address.
+            // We already have a record of this backend, and normally keep it. However, if the backend left before it
+            // ever connected to us, our record lacks a verified address. Prefer the saved record if it has one.
             boolean proves = known.isAway() && !hasAddress(known.facts()) && hasAddress(saved.facts());
             return proves ? with(known.withAnnouncement(saved.announcement(), saved.facts())) : this;
         }

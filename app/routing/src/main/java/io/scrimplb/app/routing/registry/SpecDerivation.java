@@ -135,7 +135,10 @@ final class SpecDerivation {
                 forwarding.identity());
     }
 
-    /** Adds the console's upstream. The only default filters that apply to it are {@code allow} and {@code deny}. */
+    /**
+     * Adds the upstream that serves the web console. Of the filters that the operator has configured for all
+     * applications, the console inherits only {@code allow} and {@code deny}.
+     */
     private void addConsole(List<UpstreamSpec> upstreams) {
         ClaimPolicy claims = policy.claims();
         if (claims.servesConsole()) {

@@ -19,8 +19,9 @@ record TokenDomains(Set<String> domains) {
     }
 
     /**
-     * Returns whether another join token has a more specific domain for the host. For example, a token for {@code
-     * blog.example.com} outranks a token for {@code *.example.com}. The operator is never outranked.
+     * Returns whether some join token matches {@code host} more specifically than {@code rights} does. For example, a
+     * token for {@code blog.example.com} outranks rights to {@code *.example.com}. Always returns false for unlimited
+     * rights, such as the operator's.
      */
     boolean isOutranked(Claims rights, String host) {
         return !rights.unlimited()

@@ -11,13 +11,15 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Decides which backends get requests when tenants with different tokens announce the same application.
+ * Decides which backends get requests when several tenants announce the same application. Each tenant's join token
+ * limits the routes that its backends may serve.
  *
- * <p>The backends of an application share all its routes, whichever backend announced them. A backend therefore gets
- * requests only if its token allows every route.
+ * <p>A request for any of an application's routes can go to any of its backends, not just the one that announced the
+ * route. A backend is therefore used only if its token allows all the routes.
  *
- * <p>In addition, the more specific token wins. For example, while a tenant with a token for {@code shop.example.com}
- * serves that host, a tenant with a token for {@code *.example.com} must wait.
+ * <p>If two tenants' tokens allow the same host, the more specific token wins. For example, while a tenant with a token
+ * for {@code shop.example.com} serves that host, one with a token for {@code *.example.com} gets none of the
+ * application's requests.
  */
 final class TokenSharing {
     private TokenSharing() {}
@@ -33,8 +35,8 @@ final class TokenSharing {
         }
 
         /**
-         * Returns whether the other tenant takes precedence. It does if its token is more specific for at least one of
-         * its hosts.
+         * Returns whether both parties are tenants and {@code other} takes precedence. It does if it requests a host
+         * that its own token matches more specifically than this party's token does.
          */
         private boolean yieldsTo(Party other) {
             return !rights.unlimited()
@@ -66,8 +68,9 @@ final class TokenSharing {
 
         Set<String> common = commonHosts(tenants);
         List<Party> ordered = new ArrayList<>(tenants);
-        // Sort the tenants by priority, highest first. Tenants without routes come last. Among the rest, more specific
-        // tokens come first. In a tie, prefer a token that allows every requested route.
+        // When tenants conflict, the loop below admits the earlier one, so sort them by priority. Prefer tenants that
+        // request any routes at all, then those whose token is more specific, then those whose token also allows the
+        // routes of all the other tenants.
         ordered.sort(Comparator.comparing((Party party) -> party.routes.isEmpty())
                 .thenComparingLong(party -> -party.specificity(common))
                 .thenComparing(party -> !tenants.stream().allMatch(party::mayServe)));

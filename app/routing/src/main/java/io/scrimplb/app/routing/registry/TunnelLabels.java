@@ -19,7 +19,10 @@ public final class TunnelLabels {
      */
     private static final int MAX_FORMER = 256;
 
-    /** The labels by address. Current endpoints come first, followed by those that were removed most recently. */
+    /**
+     * Maps endpoint addresses to labels. Recently removed endpoints stay in the map, because requests may still refer
+     * to them. They come after the current endpoints in iteration order.
+     */
     private volatile Map<String, String> labels = Map.of();
 
     /** The number of current endpoints in {@link #labels}. */
@@ -63,8 +66,8 @@ public final class TunnelLabels {
                 }
             }
         }
-        // Keep a limited number of labels for removed endpoints. Always leave room for all endpoints removed by this
-        // update.
+        // Keep the labels of up to MAX_FORMER removed endpoints. If there were more endpoints than that before this
+        // update, use their number as the limit, because the update may have removed them all.
         int limit = next.size() + Math.max(current, MAX_FORMER);
         current = next.size();
         for (Map.Entry<String, String> former : labels.entrySet()) {

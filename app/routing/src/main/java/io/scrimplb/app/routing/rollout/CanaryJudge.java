@@ -48,7 +48,7 @@ final class CanaryJudge {
         BAD
     }
 
-    /** @param why the explanation shown to the user. The text calls the canary "it" */
+    /** @param why the explanation shown to the user, such as "it failed 12.0 % of 500 requests, ..." */
     record Verdict(Result result, String why) {}
 
     /**
@@ -116,8 +116,8 @@ final class CanaryJudge {
     }
 
     /**
-     * Returns the z-score of the U statistic, which is positive if the canary is slower. The correction for ties is
-     * omitted; it would only increase the score.
+     * Returns the z-score of the Mann-Whitney U statistic, which is positive if the canary is slower. The usual
+     * correction for ties is omitted, so the score errs on the side of finding no difference.
      */
     private static double latencyScore(LatencyDistribution current, LatencyDistribution canary) {
         double quicker = 0;

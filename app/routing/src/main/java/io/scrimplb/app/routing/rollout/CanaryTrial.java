@@ -23,8 +23,8 @@ record CanaryTrial(
         Duration elapsed,
         Duration fitFor) {
     /**
-     * Maximum number of peers whose measurements are counted. A limit is needed because each restart gives a load
-     * balancer a new ID.
+     * Maximum number of other load balancers whose measurements are stored. They are stored by ID, and a load balancer
+     * gets a new ID on every restart, so the map could otherwise grow without bound.
      */
     static final int MAX_LOAD_BALANCERS = 64;
 
@@ -67,8 +67,9 @@ record CanaryTrial(
             current = current.plus(other.current());
             canary = canary.plus(other.canary());
         }
-        // Count unanswered requests as failures, but only if the current version has recorded responses. Raw TCP
-        // applications never record any, so all their connections would count as failed.
+        // A request without a response normally counts as a failure. That would fail every connection of a raw TCP
+        // application, for which no responses are recorded. So apply the rule only if the current version has at least
+        // one recorded response.
         CanaryJudge.Verdict verdict = current.latencies().count() == 0
                 ? CanaryJudge.judge(rules, current, canary, elapsed)
                 : CanaryJudge.judge(rules, current.countingUnanswered(), canary.countingUnanswered(), elapsed);

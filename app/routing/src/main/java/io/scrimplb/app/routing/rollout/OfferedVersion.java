@@ -19,8 +19,8 @@ import java.util.function.BinaryOperator;
  * @param endpoints the number of endpoints, or 0 if this load balancer cannot reach any
  * @param compatibleWith additional versions that may serve alongside this version
  * @param settings the rollout settings
- * @param leftOutAfter the cutoff time for approvals, or empty if no approval is needed. Only later approvals count; see
- *     {@link RolloutState#decidedAt}
+ * @param leftOutAfter empty if the version needs no approval. Otherwise, the version may serve only if it is approved
+ *     after this time; see {@link RolloutState#decidedAt}
  */
 public record OfferedVersion(
         ApplicationVersion version,
@@ -29,8 +29,8 @@ public record OfferedVersion(
         RolloutSettings settings,
         OptionalLong leftOutAfter) {
     /**
-     * Sorts the most cautious rollout settings first. Enabling {@code gate} counts as more cautious than using a
-     * canary. If a version's endpoints have different settings, the most cautious settings apply.
+     * Sorts the most cautious rollout settings first, because those apply when a version's endpoints disagree. Settings
+     * that hold back incompatible versions ({@code gate}) come first. Ties go to settings that use a canary.
      */
     private static final Comparator<RolloutSettings> CAUTIOUS = Comparator.comparing(
                     (RolloutSettings one) -> !one.gate())
@@ -48,8 +48,8 @@ public record OfferedVersion(
     }
 
     /**
-     * Merges duplicates so that each version appears once, in ascending order. A {@code compatibleWith} range is kept
-     * only if all the duplicates declare it.
+     * Merges the entries that describe the same version, and returns one entry per version in ascending order. A merged
+     * entry keeps only the {@code compatibleWith} ranges that its sources have in common.
      */
     static List<OfferedVersion> joined(List<OfferedVersion> all) {
         SortedMap<ApplicationVersion, OfferedVersion> joined = new TreeMap<>();
@@ -58,9 +58,10 @@ public record OfferedVersion(
     }
 
     /**
-     * Describes a version that only a peer load balancer can reach.
+     * Describes a version whose endpoints another load balancer can reach but this one cannot.
      *
-     * @param beside the versions that the peer is serving. They are assumed to be compatible with {@code version}
+     * @param beside the versions that the other load balancer is serving. Since it serves them together, they are
+     *     assumed to be compatible with {@code version}
      */
     static OfferedVersion elsewhere(ApplicationVersion version, List<ApplicationVersion> beside) {
         List<VersionRange> ranges = beside.stream()
@@ -79,8 +80,8 @@ public record OfferedVersion(
     }
 
     /**
-     * Merges two groups of endpoints that run the same version. If only one group needs an operator's approval to
-     * serve, that group is dropped instead.
+     * Merges two groups of endpoints that run the same version. If one group needs an operator's approval to serve and
+     * the other does not, returns just the group that needs no approval.
      */
     private OfferedVersion join(OfferedVersion other) {
         if (leftOutAfter.isPresent() != other.leftOutAfter.isPresent()) {
@@ -97,8 +98,8 @@ public record OfferedVersion(
     }
 
     /**
-     * Returns whether two versions may serve together. Either version may declare the compatibility, because an old
-     * version cannot know about newer versions.
+     * Returns whether two versions may receive requests at the same time. It is enough for one of them to declare the
+     * other compatible, since the older version cannot know about the newer one.
      */
     boolean isCompatibleWith(OfferedVersion other) {
         return version.isSameReleaseLine(other.version) || accepts(other) || other.accepts(this);

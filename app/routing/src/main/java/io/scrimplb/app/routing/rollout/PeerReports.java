@@ -87,8 +87,8 @@ final class PeerReports {
         reports.replaceAll(
                 (id, old) -> new Report(old.serving(), old.reach(), old.age().plus(elapsed)));
         reports.values().removeIf(report -> report.age().compareTo(LIFETIME) >= 0);
-        // Check the application only if the peers care about the result. They care if one of them has reported an
-        // outage, or if failover to another version is possible.
+        // Other load balancers need to know whether the application responds to us in only two cases: one of them has
+        // reported it down, or there is another version to fail over to. Otherwise, skip the check.
         boolean matters = isReported(Reach.STOPPED)
                 || (!reports.isEmpty() && !plan.split().groups().isEmpty());
         List<ApplicationVersion> serving = matters ? plan.serving() : List.of();
@@ -117,8 +117,8 @@ final class PeerReports {
     }
 
     /**
-     * Returns true if a peer disagrees with us about whether the application is down. The peer may have missed our
-     * report, so the report is then resent on every tick.
+     * Returns whether a peer disagrees with us about whether the application is down. While one does, the caller
+     * resends our report on every tick, in case the peer has missed it.
      */
     boolean isInDoubt() {
         return reports.values().stream().anyMatch(report -> (report.reach() == Reach.STOPPED) != stopped);

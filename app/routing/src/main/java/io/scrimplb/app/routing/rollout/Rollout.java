@@ -19,13 +19,16 @@ final class Rollout {
     static final Duration GRACE = Duration.ofSeconds(15);
 
     /**
-     * How long rollout state is kept after the last endpoint has gone. A canary that is gone for longer must start
-     * again from its first step. An application that is gone for longer is forgotten, unless its state includes a
-     * decision such as a rollback.
+     * How long a canary or a whole application may have no endpoints before its rollout state is discarded. A canary
+     * that returns later starts again from its first step. An application's state is kept beyond this time only if it
+     * includes a decision such as a rollback.
      */
     static final Duration FORGET = Duration.ofMinutes(10);
 
-    /** Durations that two load balancers have counted in ticks can differ by this much although they began together. */
+    /**
+     * The margin of error when comparing a duration measured here with one measured by a peer. Each load balancer
+     * advances its durations only on its own timer ticks.
+     */
     private static final Duration TICK_ERROR = Duration.ofSeconds(2);
 
     private final String application;
@@ -34,19 +37,20 @@ final class Rollout {
     private final PeerReports reports = new PeerReports();
 
     /**
-     * How long traffic has been going to a provisional version, which was either guessed or chosen by a failover. After
-     * a delay, the provisional version becomes the current version.
+     * How long traffic has been going to a version that was chosen provisionally, either as a guess or in a failover.
+     * The choice becomes permanent once it has lasted long enough.
      */
     private Duration unsure = Duration.ZERO;
 
     /**
-     * How long the canary has had no endpoints. Tracked only for a canary that has passed at least one rollout step.
+     * How long the canary version has had no endpoints. When this reaches {@code FORGET}, the canary loses credit for
+     * the rollout steps it has passed. Stays zero if it has passed none.
      */
     private Duration canaryMissing = Duration.ZERO;
 
     /**
-     * True once we have seen the current version running. Before that, our saved state may be outdated, so we defer to
-     * the peers.
+     * Whether the version that our state names as current has been seen running. Until it has, that state may be an
+     * outdated copy from disk, so we defer to the other load balancers.
      */
     private boolean confirmed;
 
@@ -56,7 +60,10 @@ final class Rollout {
      */
     private boolean asking;
 
-    /** How long the current version has been serving here, including the time in which it was only a guess. */
+    /**
+     * How long this load balancer has been sending requests to the current version, including any time in which the
+     * choice of that version was still provisional.
+     */
     private Duration servedFor = Duration.ZERO;
 
     /** See {@link RolloutMessage#knownFor}. */
@@ -121,8 +128,9 @@ final class Rollout {
         news |= before != reports.here() || reports.isInDoubt();
         if (isUnsure()) {
             unsure = unsure.plus(elapsed);
-            // Once a version has been serving for a while, record it as current, so that all load balancers agree. Wait
-            // much longer if the version is on hold and is serving only as a last resort.
+            // Requests are going to a provisional version, for example after a failover. After a grace period, make
+            // that choice permanent, so that all load balancers agree. Wait much longer if the version was put on hold
+            // and gets requests only because no other version is running.
             boolean held = snapshot.offered().size() == 1 && state().isMarked(plan().current(), Mark.Kind.HELD);
             if (unsure.compareTo(held ? FORGET : GRACE) >= 0) {
                 change(state().takenOverBy(plan().current(), now));
@@ -166,8 +174,9 @@ final class Rollout {
         } else if (passed < running.rules().steps().size()) {
             change(from.withStep(canary, passed, 0));
         } else {
-            // Use the lowest possible timestamp, so that a concurrent operator decision on another load balancer takes
-            // precedence.
+            // The canary has passed its last step, so promote it. When decisions conflict, the later one wins. Give
+            // this automatic promotion the earliest possible timestamp, so that it loses to a concurrent operator
+            // decision on another load balancer.
             change(RolloutAction.promoted(
                     from, plan(), canary, canary + " passed all steps", from.nextTimestamp(), now));
         }
@@ -184,7 +193,8 @@ final class Rollout {
             RolloutState merged = state().merge(other);
             apply(replan(merged.with(choose(other.choice(), message.knownFor(), merged))));
         }
-        // A choice that is adopted from a peer is only as well informed as that peer.
+        // knownFor is the length of the history on which the choice of the current version is based. If we have just
+        // adopted the peer's choice, take the peer's value too. If we already agreed, keep the larger value.
         boolean adopted = !state().current().equals(before);
         if (state().current().equals(other.current())
                 && (adopted || message.knownFor().compareTo(knownFor) > 0)) {
@@ -229,8 +239,9 @@ final class Rollout {
         Choice winner = better ? other : own;
         Choice loser = better ? own : other;
         if (winner.at() != loser.at()) {
-            // Prefer the more recent choice, unless its version has since been paused or rolled back. In that case, use
-            // the older choice if it is viable and was more than a guess.
+            // The more recent promotion or rollback normally wins. If its version has since been put on hold or rolled
+            // back, fall back to the other choice. The fallback must be running, must not be on hold or rolled back
+            // itself, and must not have been picked merely by default.
             boolean overruled = loser.since() != RolloutState.GUESSED
                     && isStopped(winner, merged)
                     && !isStopped(loser, merged)
@@ -240,14 +251,16 @@ final class Rollout {
         boolean uninformed = !other.version().equals(own.version())
                 && servedFor.minus(TICK_ERROR).compareTo(otherKnownFor) >= 0;
         if (better && uninformed && other.since() != RolloutState.GUESSED && canServe(own, merged)) {
-            // Our version was already serving when the peer started with an empty disk. Date our choice before the
-            // peer's, so that it wins everywhere, whatever the clocks say.
+            // The version that became current first should win. The timestamps favour the peer, but they are
+            // misleading: our version was already serving when the peer started without saved state. Backdate our
+            // choice to just before the peer's, so that it wins on every load balancer.
             news = true;
             return new Choice(own.version(), own.at(), other.since() - 1);
         }
         if (better) {
-            // Adopt the peer's version, unless it is down and ours is up. The peer may not have noticed the outage yet.
-            // If we are wrong, the peer's next report will correct us.
+            // The peer's choice takes precedence, so normally adopt it. Keep ours if it can serve and the peer's
+            // cannot, since the peer may not have noticed the outage yet. The comparison is repeated with the peer's
+            // next report.
             return canServe(other, merged) || !canServe(own, merged) || state().isGuess() ? other : own;
         }
         return !confirmed && canServe(other, merged) && other.since() != RolloutState.GUESSED ? other : own;
@@ -312,8 +325,8 @@ final class Rollout {
     }
 
     /**
-     * Returns whether this rollout must be saved to disk. Trivial state is not saved, since it can be rebuilt after a
-     * restart.
+     * Returns whether this rollout must be saved to disk. That is unnecessary if the application has just one version,
+     * which is already current, and no decisions are recorded. Such a state can be rebuilt after a restart.
      */
     boolean isWorthKeeping() {
         return snapshot.offered().size() != 1

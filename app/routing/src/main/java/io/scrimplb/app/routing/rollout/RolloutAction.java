@@ -13,18 +13,16 @@ public enum RolloutAction {
     /** Switches all requests to the version. */
     PROMOTE,
     /**
-     * Pauses the version's rollout. A canary keeps its current percentage of clients. Any other version gets no
-     * requests.
+     * Pauses the version's rollout. If the version is a canary, it keeps its current percentage of clients. Otherwise
+     * it gets no requests. The current version cannot be put on hold.
      */
     HOLD,
     /**
-     * Stops all requests to the version, even if no other version can serve. If it is the current version, the previous
-     * version serves again.
+     * Stops sending requests to the version. It is not used even as a last resort. If it was the application's current
+     * version, traffic returns to the previous one.
      */
     ROLL_BACK,
-    /**
-     * Cancels any hold, replacement or rollback of the version. The version then follows its rollout settings again.
-     */
+    /** Lets a version that was paused, replaced by another version or rolled back follow its rollout settings again. */
     RESUME;
 
     /** Thrown if an action cannot be applied to a version. The message is a single line intended for the user. */
@@ -42,9 +40,9 @@ public enum RolloutAction {
     }
 
     /**
-     * Returns the state after an operator has applied this action.
+     * Returns the rollout state after an operator has applied this action.
      *
-     * @param state the previous state, whose current version must match the plan
+     * @param state the state before the action. It must agree with {@code plan} on which application version is current
      * @param who the name of the operator's token
      */
     RolloutState apply(RolloutState state, RolloutPlan plan, Entry entry, String who, Instant now) throws Refused {
@@ -70,8 +68,9 @@ public enum RolloutAction {
     }
 
     /**
-     * Returns the state with the version's hold, replacement and rollback cancelled. This is recorded even if there is
-     * nothing to cancel, in case a peer's decision is still on its way.
+     * Returns a state in which any hold, replacement or rollback of the version is cancelled. The cancellation is
+     * always recorded, so that it also overrides an earlier decision that has not yet arrived from another load
+     * balancer.
      */
     private static RolloutState resumed(RolloutState state, ApplicationVersion version, long at) {
         return state.withMark(version, lifted(at)).withRollBack(version, lifted(at));
@@ -89,14 +88,15 @@ public enum RolloutAction {
     /**
      * Makes {@code version} current, marks the previous versions as replaced, and returns the new state.
      *
-     * <p>This does not cancel a hold or rollback of {@code version}, because an automatic promotion must not override
-     * an operator's decision.
+     * <p>This method is also used for automatic promotions, which must not override an operator's decision. It
+     * therefore leaves any hold or rollback of {@code version} in place.
      */
     static RolloutState promoted(
             RolloutState state, RolloutPlan plan, ApplicationVersion version, String why, long at, Instant now) {
         RolloutState next = chosen(state, version, at, now);
         for (Entry other : plan.versions()) {
-            // Mark older standby versions as replaced too, so that they cannot become the next canary.
+            // The promoted version replaces all versions that were serving. It also replaces standby versions that are
+            // older than itself, which could otherwise become the next canary.
             boolean outdated = other.role() == Role.WAITING && other.version().compareTo(version) < 0;
             if (!other.version().equals(version) && (!other.role().waits() || outdated)) {
                 next = next.withMark(other.version(), new Mark(Mark.Kind.REPLACED, why, at));
@@ -130,8 +130,8 @@ public enum RolloutAction {
     }
 
     /**
-     * Chooses a running version to roll back to, and returns the updated state. Prefers versions that were in use
-     * before a promotion.
+     * Chooses a running version to roll back to, and returns the updated state. Prefers a version that was replaced
+     * when another was promoted.
      */
     private static RolloutState returned(RolloutState state, RolloutPlan plan, long at, Instant now) throws Refused {
         ApplicationVersion current = plan.current();
@@ -144,7 +144,8 @@ public enum RolloutAction {
                 .orElseThrow(() -> new Refused("no earlier version is running that could replace " + current
                         + "; start one, or promote another version"));
         RolloutState next = chosen(state, before.version(), at, now).withMark(before.version(), lifted(at));
-        // Also restore the other versions that were replaced by the same promotion.
+        // The promotion that is being undone may have replaced several versions at once. Put all of them back in
+        // service.
         for (ApplicationVersion other : state.marks().keySet()) {
             if (state.isMarked(other, Mark.Kind.REPLACED) && state.mark(other).equals(state.mark(before.version()))) {
                 next = next.withMark(other, lifted(at));

@@ -11,7 +11,9 @@ import java.util.Optional;
  * @param serving the versions to which the sender routes requests
  * @param reach whether those versions respond to the sender
  * @param evidence the sender's measurements since the state last changed; empty if no canary is being evaluated
- * @param knownFor how far back the knowledge behind the sender's choice of the current version reaches, measured on a monotonic clock
+ * @param knownFor how long the sender has been observing the application, on a monotonic clock. When load balancers
+ *     disagree about the current version, this shows which is better informed. One that adopts a peer's choice of
+ *     version adopts the peer's duration with it
  */
 public record RolloutMessage(
         String application,
@@ -20,7 +22,10 @@ public record RolloutMessage(
         Reach reach,
         Optional<Evidence> evidence,
         Duration knownFor) {
-    /** The value of {@code knownFor} for saved state, whose age cannot be measured. */
+    /**
+     * A practically infinite {@code knownFor}, used for state restored from storage. The real value is unknown, because
+     * a monotonic clock cannot measure time across restarts.
+     */
     public static final Duration ALWAYS = Duration.ofDays(36_500);
 
     public RolloutMessage {

@@ -21,8 +21,8 @@ public record RolloutPlan(ApplicationVersion current, List<Entry> versions, Spli
     public static final RolloutPlan NONE = new RolloutPlan(ApplicationVersion.NONE, List.of(), SplitSpec.NONE);
 
     /**
-     * The status text for versions that are waiting at startup. A new load balancer first has to learn which versions
-     * its peers serve.
+     * The status text for a version that gets no requests yet because this load balancer has just started and must
+     * first learn which version its peers serve.
      */
     static final String UNDECIDED = "waits until the other load balancers report which version they serve";
 
@@ -37,8 +37,8 @@ public record RolloutPlan(ApplicationVersion current, List<Entry> versions, Spli
         /** Receives the requests of a percentage of the clients. */
         CANARY,
         /**
-         * Receives only the requests that another version cannot take. The {@code prefer} setting decides which version
-         * is tried first.
+         * Receives only the requests that the preferred version cannot take. The {@code prefer} setting decides which
+         * version is preferred.
          */
         SPARE,
         /** Receives no requests as long as another version can serve. */
@@ -48,8 +48,8 @@ public record RolloutPlan(ApplicationVersion current, List<Entry> versions, Spli
         /** Receives no requests because it was found to be faulty. */
         ROLLED_BACK,
         /**
-         * Would normally receive no requests, but is used as a fallback because no other version is available. This
-         * role appears only in the status.
+         * The version is serving as a fallback because the versions that should get the requests are unavailable.
+         * Routing never uses this role; status reports show it in place of the version's planned role.
          */
         STANDING_IN;
 
@@ -103,8 +103,9 @@ public record RolloutPlan(ApplicationVersion current, List<Entry> versions, Spli
     }
 
     /**
-     * Returns true if versions are running but none is allowed to serve, for example after a rollback. Returns false
-     * during startup, while this load balancer waits for its peers.
+     * Returns whether versions are running but a decision, such as a rollback, keeps all of them from serving. At
+     * startup, versions also wait until the other load balancers report which one they serve; that wait does not count
+     * as being blocked.
      */
     public boolean isBlocked() {
         return !versions.isEmpty()
@@ -113,8 +114,8 @@ public record RolloutPlan(ApplicationVersion current, List<Entry> versions, Spli
     }
 
     /**
-     * Returns whether this plan gives {@code version} no requests in normal operation. Returns false for an unknown
-     * version.
+     * Returns whether {@code version} is waiting, replaced or rolled back, and so gets no requests in normal operation.
+     * Returns false if the version is not in this plan.
      */
     public boolean keepsWaiting(ApplicationVersion version) {
         return entry(version).filter(entry -> entry.role().waits()).isPresent();

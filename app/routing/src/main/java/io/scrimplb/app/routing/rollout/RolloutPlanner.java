@@ -22,13 +22,14 @@ import java.util.stream.Stream;
 /**
  * Decides which of an application's running versions get requests.
  *
- * <p>The planner starts with the current version and then adds compatible versions. If the current version is not
- * running, the planner picks a substitute, preferring versions that already get requests.
+ * <p>The rollout state designates one version as <em>current</em>. Requests go to that version and to versions
+ * compatible with it. If no backend runs the designated version, the planner picks a substitute, preferring versions
+ * that already get requests.
  */
 final class RolloutPlanner {
     /**
-     * Maximum number of serving versions. The same limit applies to fallback versions. Comparing versions takes
-     * quadratic time.
+     * Maximum number of an application's versions that may get requests at once. The limit is low because every pair
+     * must be checked for compatibility. It also caps the number of fallback versions.
      */
     static final int MAX_VERSIONS = 16;
 
@@ -45,10 +46,12 @@ final class RolloutPlanner {
     }
 
     /**
-     * Decides which versions get requests.
+     * Decides which versions of an application get requests.
      *
-     * @param offered the distinct versions in ascending order; must not be empty
-     * @param elsewhere the other load balancers' reports. A version that any of them uses counts as running
+     * @param offered the distinct versions that backends offer to this load balancer, in ascending order; must not be
+     *     empty
+     * @param elsewhere the versions that other load balancers serve. These are considered too, even if they are not in
+     *     {@code offered}, so that all load balancers reach the same decision
      */
     static RolloutPlan plan(
             RolloutState state, List<OfferedVersion> offered, PeerReports.Summary elsewhere, RolloutPlan before) {
@@ -72,14 +75,14 @@ final class RolloutPlanner {
                         Comparator.comparing((ApplicationVersion version) -> !version.equals(current))
                                 .thenComparing(successors(state, current))))
                 .forEach(planner::admit);
-        // Do not fail over if other load balancers can still reach the active version. Two incompatible versions would
-        // then serve at once.
+        // If we cannot reach the active version but other load balancers can, do not fall back to another version.
+        // Otherwise the cluster could serve two incompatible versions at once.
         boolean standIns = !planner.admitted.removeIf(OfferedVersion::isElsewhere) && !elsewhere.onlyUnreachable();
         if (!planner.admitted.isEmpty()) {
             planner.divide();
         }
-        // While no version is active, do not let clients pin a version. The current access filters might be too weak
-        // for the version that they pick.
+        // The 'pin' setting lets clients ask for a specific version. Disable it while no version is serving, because
+        // the access filters in force might then be weaker than those that the requested version needs.
         Optional<HashKey> pin = planner.admitted.isEmpty() ? Optional.empty() : pin(offered);
         return planner.result(standIns, elsewhere.mayAnswerElsewhere(), pin);
     }
@@ -101,22 +104,26 @@ final class RolloutPlanner {
     }
 
     /**
-     * Returns the {@code pin} setting, which lets clients request a specific version. It is taken from the highest
-     * version that defines it, even if that version is not serving yet.
+     * Returns the {@code pin} setting, which says what part of a request a client can use to ask for a specific
+     * version. Each offered version has its own settings. If several define {@code pin}, the highest version wins,
+     * whether or not it gets requests yet.
      */
     private static Optional<HashKey> pin(List<OfferedVersion> offered) {
         return offered.stream().flatMap(one -> one.settings().pin().stream()).reduce((lower, higher) -> higher);
     }
 
-    /** Orders the candidates for the current version, best first. Versions that are already serving are preferred. */
+    /**
+     * Returns the order of preference, best first, for choosing which version of an application becomes its current
+     * version. Versions that already receive requests are preferred.
+     */
     private static Comparator<ApplicationVersion> heirs(
             RolloutState state, RolloutPlan before, Set<ApplicationVersion> servedElsewhere) {
         Set<ApplicationVersion> served = new HashSet<>(before.serving());
-        // Check whether any peer serves a version that we do not. If so, our previous choice gets no preference, or the
-        // load balancers would never converge.
+        // We normally prefer the version that we chose last time. Drop that preference if another load balancer serves
+        // a version that we do not. If each kept its own choice, they would never agree.
         boolean agreed = !served.addAll(servedElsewhere);
-        // If a real version is serving, rank "no version" last. It is compatible with everything, so making it the
-        // current version would disable the compatibility checks.
+        // Endpoints that declare no version are grouped under the version NONE, which is compatible with every other.
+        // Making it current would disable the compatibility checks, so rank it last while a real version is serving.
         boolean versioned = before.versions().stream()
                 .anyMatch(entry -> entry.role() == Role.SERVING
                         && !entry.version().equals(ApplicationVersion.NONE)
@@ -203,8 +210,8 @@ final class RolloutPlanner {
         admitted.sort(Comparator.comparing(OfferedVersion::version).reversed());
         List<OfferedVersion> canaries = admitted.stream()
                 .filter(one -> !one.version().equals(current) && one.settings().hasCanary())
-                // If the current version is unreachable, all the versions left may be canaries. At least one must
-                // become a regular version, to serve the remaining clients.
+                // A canary serves only a share of the clients, so at least one version must be left to serve the rest.
+                // That is normally the current version, but it may be unreachable.
                 .limit(admitted.size() - 1L)
                 .toList();
         RolloutSettings.Prefer prefer =
@@ -227,9 +234,10 @@ final class RolloutPlanner {
     }
 
     /**
-     * Gives a canary version its percentage of the clients.
+     * Adds a canary version to the plan, with the percentage of clients that it should currently receive.
      *
-     * @param lower older canary versions. They must wait, because only one canary runs at a time
+     * @param lower the lower versions that are also configured as canaries. They are added as waiting, because only one
+     *     canary runs at a time
      */
     private void addCanary(OfferedVersion canary, List<OfferedVersion> lower) {
         canaryKey = canary.settings().canaryKey();

@@ -30,7 +30,10 @@ public record RolloutSnapshot(
         RolloutPlan plan,
         @Nullable CanaryTrial trial,
         Optional<String> progress) {
-    /** Stands for an application that has never had a version, and therefore has no rollout. Compared by identity. */
+    /**
+     * The snapshot for an application that has never declared a version, and so has nothing to roll out. Test for it
+     * with {@code ==}.
+     */
     public static final RolloutSnapshot NONE = initial(RolloutState.UNKNOWN);
 
     static RolloutSnapshot initial(RolloutState state) {
@@ -50,8 +53,8 @@ public record RolloutSnapshot(
         List<OfferedVersion> versions = OfferedVersion.joined(running);
         RolloutState next = state;
         if (state.isGuess() && !versions.isEmpty()) {
-            // Guess that the lowest version is the current one. Most deploys are upgrades, so the lowest version has
-            // probably been running longest.
+            // We have no record of which running version is the established one and which is being rolled out. Most
+            // deploys are upgrades, so assume that the lowest version is the established one.
             SortedSet<ApplicationVersion> all = new TreeSet<>();
             versions.forEach(offer -> all.add(offer.version()));
             peers.serving().forEach(all::addAll);
@@ -62,7 +65,10 @@ public record RolloutSnapshot(
         return versions.equals(offered) && next.equals(state) ? this : replan(next, versions, peers, input.asking());
     }
 
-    /** Computes the snapshot for new facts. The canary's measurements are kept only if its step continues unchanged. */
+    /**
+     * Recomputes which versions get requests, given the latest state, running versions and peer reports. The
+     * measurements of an automatic rollout are carried over only if the same canary version is still at the same step.
+     */
     RolloutSnapshot replan(
             RolloutState nextState, List<OfferedVersion> versions, PeerReports.Summary reports, boolean asking) {
         RolloutPlan next =
@@ -108,8 +114,8 @@ public record RolloutSnapshot(
         remembered.put(state.current().text(), VersionState.RECENT);
         Stream.concat(state.marks().keySet().stream(), state.rollBacks().keySet().stream())
                 .forEach(version -> state.mark(version)
-                        // A running version that is on hold may be a canary that still gets requests. Do not report it
-                        // as REPLACED.
+                        // Every mark except ROLLED_BACK is reported as REPLACED below. Skip a HELD mark if its version
+                        // is still running, because that version may be a canary that still gets requests.
                         .filter(mark -> mark.kind() != Mark.Kind.HELD
                                 || plan.entry(version).isEmpty())
                         .ifPresent(mark -> remembered.put(

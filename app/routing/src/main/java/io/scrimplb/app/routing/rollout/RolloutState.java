@@ -27,8 +27,9 @@ public record RolloutState(
         SortedMap<ApplicationVersion, Mark> marks,
         SortedMap<ApplicationVersion, Mark> rollBacks) {
     /**
-     * The timestamp stored in {@code Choice.since} if the current version was guessed. The earliest timestamp wins when
-     * load balancers disagree, so a guess has the lowest priority.
+     * The value of {@code Choice.since} when a load balancer has only guessed which version is current. Between
+     * conflicting choices, the earlier timestamp wins. This is the latest possible timestamp, so a guess loses to an
+     * informed choice.
      */
     static final long GUESSED = Long.MAX_VALUE;
 
@@ -48,17 +49,20 @@ public record RolloutState(
     public static final RolloutState UNKNOWN = first(ApplicationVersion.NONE, GUESSED);
 
     /**
-     * Records which version is current. Only that version and compatible versions get requests.
+     * Records which version is current. Only that version and compatible versions get requests. A version can become
+     * current through a promotion, a rollback or a failover.
      *
-     * @param at the time of the last promotion or rollback, or 0. Failovers do not change it
-     * @param since when the version became current, or {@link #GUESSED} if the version is just a default
+     * @param at the time of the last promotion or rollback, or 0 if there has been none
+     * @param since when the version became current by any means, including a failover; {@link #GUESSED} if the version
+     *     is just a default
      */
     public record Choice(ApplicationVersion version, long at, long since) {
         /**
-         * Resolves disagreements about the current version. The most recent promotion or rollback takes precedence.
+         * Decides whose choice wins when load balancers disagree about the current version. The choice based on the
+         * most recent promotion or rollback takes precedence.
          *
-         * <p>Ties go to the version that became current first. That way, if one poorly connected load balancer fails
-         * over, the others do not follow.
+         * <p>If neither is more recent, the version that has been current for longer wins. A failover is not a
+         * promotion, so when one poorly connected load balancer fails over to another version, its peers do not follow.
          */
         static final Comparator<Choice> BETTER = Comparator.comparingLong(Choice::at)
                 .thenComparing(Choice::since, Comparator.reverseOrder())
@@ -80,15 +84,15 @@ public record RolloutState(
         }
 
         /**
-         * The possible decisions about a version. Failover tries versions in the order of these constants, for example
-         * {@code HELD} before {@code REPLACED}.
+         * The possible decisions about a version. The order of the constants determines which version takes over in a
+         * failover. For example, a version marked {@code HELD} is tried before one marked {@code REPLACED}.
          */
         public enum Kind {
             /** A tombstone that cancels earlier decisions about the version. */
             LIFTED,
             /**
-             * An operator has paused this version's rollout. A canary keeps its current percentage of clients, and any
-             * other version gets no clients.
+             * An operator has paused this version's rollout. If the version is already a canary, it keeps its current
+             * percentage of clients. If not, it gets no clients.
              */
             HELD,
             /** Another version was promoted. */
@@ -100,8 +104,9 @@ public record RolloutState(
 
     public RolloutState {
         marks = newest(marks, LATER_MARK);
-        // Limit the number of rollback records. Evict cancellations (LIFTED) first, then automatic rollbacks, then
-        // manual rollbacks. Cancellations accumulate with every manual promotion and must not push out real rollbacks.
+        // Limit the size of the map. Besides rollbacks, it holds LIFTED records, which cancel any earlier rollback of a
+        // version. Every manual promotion adds one, so evict them first or they would push out real rollbacks. Then
+        // evict automatic rollbacks, and manual rollbacks last.
         rollBacks = newest(
                 rollBacks,
                 Comparator.comparing(Mark::kind)
@@ -189,8 +194,9 @@ public record RolloutState(
     }
 
     /**
-     * Merges two states, keeping the latest decision about each version and the latest canary step. The current version
-     * is not merged. The caller must choose it based on which versions are running.
+     * Merges two states, keeping the latest decision about each version and the latest canary step. If the states
+     * disagree about which version is current, the result keeps this state's choice. The caller must settle that
+     * disagreement, because the answer depends on which versions are running.
      */
     RolloutState merge(RolloutState other) {
         return new RolloutState(
@@ -227,8 +233,8 @@ public record RolloutState(
     /**
      * Returns a copy that records how many steps a canary has passed.
      *
-     * @param at the timestamp of the operator's decision. For an automatic step, pass 0, so that a concurrent operator
-     *     decision takes precedence
+     * @param at the timestamp of the operator's decision, or 0 for an automatic step. The later timestamp wins when
+     *     states are merged, so an automatic step loses to a concurrent operator decision
      */
     RolloutState withStep(ApplicationVersion version, int passed, long at) {
         return new RolloutState(

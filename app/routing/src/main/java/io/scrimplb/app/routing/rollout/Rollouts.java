@@ -70,7 +70,10 @@ public final class Rollouts {
          */
         default void probe(String application) {}
 
-        /** Returns whether a probe has received a response since the previous call. */
+        /**
+         * Returns whether the application has answered a test request from {@code probe} since this method was last
+         * called.
+         */
         default boolean takeProbeAnswer(String application) {
             return false;
         }
@@ -112,11 +115,13 @@ public final class Rollouts {
     }
 
     /**
-     * Puts the routing planner's decisions into effect. They must be derived from the latest {@link #input}, with no
-     * other change in between.
+     * Puts the routing planner's results into effect. They must be based on the latest {@link #input}, and this object
+     * must not have changed since that call.
      *
-     * @param decided the rollouts of all registered applications that have one. Any other rollout is forgotten, unless
-     *     it has a recorded decision, such as a rollback, that must apply if its application returns
+     * <p>The rollout of an application that has disappeared is normally forgotten. It is kept if it records a decision,
+     * such as a rollback, so that the decision still holds if the application returns.
+     *
+     * @param decided the rollouts of the currently registered applications
      */
     public void apply(Map<String, RolloutSnapshot> decided) {
         for (var entry : decided.entrySet()) {
@@ -143,9 +148,9 @@ public final class Rollouts {
         known.put(application, rollout);
         expected.put(application, Duration.ZERO);
         if (expected.size() > MAX_EXPECTED) {
-            // The table is full, so evict a rollout. Prefer a rollout that no operator has promoted or rolled back, so
-            // that a tenant cannot erase those decisions by flooding the table. As a last resort, evict the oldest
-            // decision.
+            // The table is full. Evict a rollout without an operator's decision (a promotion or rollback) if there is
+            // one, so that a tenant cannot erase such decisions by flooding the table. Otherwise evict the rollout
+            // whose decision is oldest.
             String least = Collections.min(
                     expected.keySet(),
                     Comparator.comparing(

@@ -21,7 +21,10 @@ public record MemberEntry(
                 member.condition());
     }
 
-    /** Converts this entry for a command, which is not a member itself and does not know the member's claims. */
+    /**
+     * Converts this entry back to a status, for use by the CLI. The result is never marked as the local member, and has
+     * no claims because the API does not list them here.
+     */
     public MemberStatus toStatus() {
         return new MemberStatus(id, name, host, role, AddressText.parse(address), state, false, null);
     }

@@ -18,8 +18,8 @@ import java.util.Optional;
  * The status of a process and its cluster, as returned by {@code /api/v1/status}. A backend reports no listeners and
  * only the applications that it announces.
  *
- * <p>The API, the console, alerts and commands all use this record. A command fills in only the lists of members,
- * problems and unanswered load balancers, because it takes the applications from the traffic report.
+ * <p>The API, the console, alerts and CLI commands all use this record. In an instance built by a CLI command, the only
+ * populated lists are {@code members}, {@code problems} and {@code unanswered}.
  *
  * @param version the program version
  * @param role {@code lb} or {@code backend}
@@ -56,8 +56,9 @@ public record Status(
     }
 
     /**
-     * Returns the backend that runs on the same machine as a load balancer; see {@link MemberStatus#backendBeside}.
-     * Always empty if this status comes from a backend, because such a status lists each process separately.
+     * Returns the backend process that shares a machine with the given load balancer, so that the two can be shown as
+     * one machine; see {@link MemberStatus#backendBeside}. Only a status produced by a load balancer groups processes
+     * in this way. For a status produced by a backend, the result is always empty.
      */
     public Optional<MemberStatus> backendBeside(MemberStatus loadBalancer) {
         return isBackend() ? Optional.empty() : loadBalancer.backendBeside(members);

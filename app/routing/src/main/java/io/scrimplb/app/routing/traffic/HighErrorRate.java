@@ -46,8 +46,9 @@ public final class HighErrorRate {
     private static final double BLAMED = 0.8;
 
     /**
-     * The failure rate above which a single endpoint is reported, even if the application's overall error rate is low.
-     * The endpoint must also cause nearly all of the application's errors.
+     * An endpoint is reported as failing if more than this fraction of its requests fail and it causes nearly all of
+     * its application's errors. This catches one bad endpoint among many, where the application's overall error rate
+     * stays low.
      */
     private static final double SICK = 0.1;
 
@@ -140,9 +141,9 @@ public final class HighErrorRate {
     }
 
     /**
-     * Returns whether to keep blaming the same endpoint, even though the new report names none. A report names no
-     * endpoint when there is too little traffic to compare endpoints. The blame is kept if all errors still come from
-     * the same endpoint.
+     * Returns whether to keep the previous report, which blamed an endpoint for the errors, instead of a new report
+     * that blames none. Blaming an endpoint requires enough traffic to compare it with the others, so a lull would
+     * otherwise clear it. The previous report is kept if its endpoint is the only one with errors.
      *
      * @param before the previous report
      * @param now the new report
@@ -183,7 +184,8 @@ public final class HighErrorRate {
         Problem problem = blamed.map(
                         endpoint -> ofEndpoint.about(name, endpoint.label()).withEndpoint(endpoint.address()))
                 .or(() -> causes.entrySet().stream()
-                        // Ignore client errors, which a password-protected application produces all the time.
+                        // Find the most frequent cause of errors, other than maintenance and the clients' own mistakes.
+                        // The latter are routine, for example requests that lack a required password.
                         .filter(cause -> cause.getKey() != ErrorCause.MAINTENANCE
                                 && !cause.getKey().isByClient())
                         .max(Map.Entry.comparingByValue())

@@ -35,8 +35,8 @@ public final class ApplicationAddresses implements LocalEndpoint.Finder {
     private static final InetAddress LOOPBACK6 = IpLiteral.parse("::1").orElseThrow();
 
     /**
-     * Size of a host number. A load balancer sends this number through a tunnel to select the target host, such as a
-     * container.
+     * Number of bits in the ID with which a load balancer selects the target host, such as a container, at the far end
+     * of a tunnel.
      */
     private static final int HOST_NUMBER_BITS = 48;
 
@@ -59,8 +59,8 @@ public final class ApplicationAddresses implements LocalEndpoint.Finder {
     private final Role role;
 
     /**
-     * Whether a load balancer runs on this machine. To be safe, this is assumed to be true until the first cluster view
-     * arrives.
+     * Whether a load balancer runs on this machine, and can therefore reach applications that listen only on loopback.
+     * Assumed to be true until the load balancers' addresses are known.
      */
     private volatile boolean besideLoadBalancer = true;
 
@@ -120,7 +120,10 @@ public final class ApplicationAddresses implements LocalEndpoint.Finder {
                 >>> (Long.SIZE - HOST_NUMBER_BITS);
     }
 
-    /** Sets the directories and Unix sockets of this process, which are identified by loopback addresses. */
+    /**
+     * Sets the lookup for endpoints that are directories or Unix sockets. They have no network address, so each is
+     * represented by a stand-in loopback address.
+     */
     public void setLocalEndpoints(LocalEndpoint.Finder endpoints) {
         local = endpoints;
     }
@@ -151,8 +154,8 @@ public final class ApplicationAddresses implements LocalEndpoint.Finder {
     }
 
     /**
-     * Returns whether a local load balancer connects to the applications directly, and therefore needs to know which
-     * local address each application listens on.
+     * Returns whether a load balancer on this machine connects to the applications without a tunnel. If so, it needs to
+     * know which of the machine's addresses each application listens on.
      */
     public boolean areReachedDirectly(TunnelMode mode) {
         return role == Role.LOAD_BALANCER || (mode == TunnelMode.OFF && besideLoadBalancer);
@@ -165,7 +168,7 @@ public final class ApplicationAddresses implements LocalEndpoint.Finder {
         }
         boolean elsewhere = PrivateAddresses.isPrivate(current) && !HostAddresses.isLocal(current);
         return switch (mode) {
-            // Try this host's address first, because load balancers on other machines can reach it too.
+            // Prefer this host's network address to loopback, which load balancers on other machines cannot reach.
             case OFF ->
                 besideLoadBalancer && !elsewhere && !current.isLoopbackAddress()
                         ? List.of(current, LOOPBACK, LOOPBACK6)
@@ -175,9 +178,9 @@ public final class ApplicationAddresses implements LocalEndpoint.Finder {
                 configured
                         .filter(other -> PrivateAddresses.isPrivate(other) && !HostAddresses.isLocal(other))
                         .map(List::of)
-                        // Try this host's address before loopback, so that tunnelled and direct connections reach the
-                        // same application. If the advertised address is not local (a NAT gateway, for example), use a
-                        // local private address instead.
+                        // Direct connections arrive at this host's advertised address, so try it before loopback, where
+                        // a different program might be listening. If the advertised address belongs to another device,
+                        // such as a NAT gateway, use one of this host's private addresses instead.
                         .orElseGet(() -> List.of(
                                 HostAddresses.isLocal(current) ? current : PrivateAddresses.firstPrivate(),
                                 LOOPBACK,
@@ -239,7 +242,10 @@ public final class ApplicationAddresses implements LocalEndpoint.Finder {
         return admin.get().filter(address -> address.getPort() == port).isPresent();
     }
 
-    /** Reports a problem if an application is announced on the admin port. Tunnels never connect to that port. */
+    /**
+     * Reports a problem if an application is announced on the admin API's port. To protect the API, tunnels refuse to
+     * connect to that port, so the application cannot be reached through them.
+     */
     public List<Problem> problems() {
         Announced now = announced;
         return now.ports().stream()

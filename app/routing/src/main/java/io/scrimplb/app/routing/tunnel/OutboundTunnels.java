@@ -38,8 +38,8 @@ public final class OutboundTunnels implements AutoCloseable {
     private static final Duration ABSENT_FOR = Duration.ofMinutes(10);
 
     /**
-     * How long tunnels stay open after a drain, in case a request slipped in at the last moment. A longer wait would
-     * slow down restarts.
+     * The shortest time limit for requests in the tunnels to finish at shutdown. It covers requests that arrived just
+     * as draining ended, and is kept low so that restarts stay fast.
      */
     private static final Duration LAST_REQUESTS = Duration.ofSeconds(3);
 
@@ -47,7 +47,10 @@ public final class OutboundTunnels implements AutoCloseable {
     private final Worker worker = Worker.named("own-tunnels");
     private final TunnelAgent agent;
 
-    /** Serves HTTP for directories. Created on the tunnel thread when first needed. */
+    /**
+     * Handles HTTP requests for applications that serve static files from a directory. Created on the tunnel thread
+     * when first needed.
+     */
     private @Nullable ResponderListener directories;
 
     /** The addresses of the load balancers in the cluster, by member ID. Guarded by {@code this}. */
@@ -57,8 +60,10 @@ public final class OutboundTunnels implements AutoCloseable {
     private final Map<InetSocketAddress, Instant> absent = new HashMap<>();
 
     /**
-     * @param destinations resolves the targets that load balancers request; must not block
-     * @param admin supplies this process's admin address. Tunnels refuse to connect to any admin address
+     * @param destinations decides where to connect when a load balancer asks for a target through a tunnel; must not
+     *     block
+     * @param admin supplies the address of this process's admin API, so that connections to it through a tunnel can be
+     *     refused
      */
     public OutboundTunnels(
             TunnelPort port,
@@ -137,8 +142,8 @@ public final class OutboundTunnels implements AutoCloseable {
     }
 
     /**
-     * Reports the tunnels that have been down for several seconds. Tunnels to load balancers outside the cluster are
-     * ignored.
+     * Returns a problem for each tunnel that has been down for several seconds although its load balancer is still a
+     * member of the cluster.
      */
     public List<Problem> problems() {
         return problems(Instant.now());
@@ -162,7 +167,7 @@ public final class OutboundTunnels implements AutoCloseable {
         drain(Duration.ZERO);
     }
 
-    /** Waits for the remaining requests to finish. A time limit below three seconds is raised to three seconds. */
+    /** Waits for the remaining requests to finish, for up to {@code limit} or three seconds, whichever is longer. */
     public boolean drain(Duration limit) {
         return agent.drain(limit.compareTo(LAST_REQUESTS) > 0 ? limit : LAST_REQUESTS);
     }

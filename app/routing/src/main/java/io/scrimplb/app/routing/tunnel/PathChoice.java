@@ -11,10 +11,11 @@ import java.util.function.Predicate;
 /**
  * Decides, for each endpoint of a backend, whether to connect directly or through the tunnel. Not thread-safe.
  *
- * <p>Every endpoint uses the tunnel until a direct probe succeeds. After that, it is probed only while its requests are
- * failing. If it then responds only through the tunnel, it switches back.
+ * <p>Every endpoint starts out on the tunnel, and switches to direct connections once a direct test connection
+ * succeeds. If its requests later fail, it is tested again. It returns to the tunnel if that test finds it reachable
+ * only through the tunnel.
  *
- * <p>Switching changes an endpoint's address and resets its state.
+ * <p>Each switch gives the endpoint a different address, so the proxy treats it as a new endpoint.
  *
  * @param <E> the type that identifies an endpoint
  */
@@ -23,8 +24,9 @@ final class PathChoice<E> {
     static final int MAX_PROBED = 32;
 
     /**
-     * The interval between test connections to one endpoint. For a tunneled endpoint, the interval grows after each
-     * test. For a direct endpoint, it stays at the minimum.
+     * The delay between tests of whether an endpoint can be reached directly. While the endpoint uses the tunnel, the
+     * delay grows after each test. Once it uses direct connections, it is tested only while its requests fail, and
+     * always with the minimum delay.
      */
     private static final Backoff PAUSE = Backoff.ofMillis(2_000, 30_000);
 

@@ -19,10 +19,12 @@ import java.util.function.Predicate;
 /**
  * Assigns a synthetic IP address to each tunneled backend; see {@link TunnelAddress}. Not thread-safe.
  *
- * <p>Sticky cookies and operator overrides identify endpoints by address, so the address must be the same on all load
- * balancers and across restarts. It is derived from a hash of the backend's permissions, name and real address.
+ * <p>Sticky cookies and operator overrides identify endpoints by address, so the synthetic address must be the same on
+ * all load balancers and across restarts. It is therefore derived from a hash of the backend's permissions, name and
+ * real address.
  *
- * <p>A tunnel may keep working after its backend leaves the cluster, so addresses are reclaimed only when needed.
+ * <p>A backend that drops out of the cluster keeps its synthetic address, because its tunnel may still work. The
+ * address is taken away only to make room for another backend.
  */
 final class TunnelAddresses {
     /**
@@ -32,8 +34,8 @@ final class TunnelAddresses {
     static final int MAX_BACKENDS = 1_000;
 
     /**
-     * Maximum number of tunneled backends per join token. Tokens with the same permissions share the limit. Each
-     * backend uses a few hundred kilobytes of memory.
+     * Maximum number of tunneled backends whose join tokens grant identical permissions. A limit is needed because each
+     * backend costs the load balancer a few hundred kilobytes of memory.
      */
     static final int MAX_OF_ONE_TOKEN = 50;
 
@@ -65,8 +67,9 @@ final class TunnelAddresses {
         }
         InetAddress usual = hash(describe(rights) + '\n' + backend.name() + '\n' + AddressText.of(backend.address()));
         Predicate<Holder> alike = holder -> describe(holder.rights()).equals(describe(rights));
-        // If this backend has restarted, its previous process may still hold the address. Reclaim it. The permissions
-        // must match, so that one tenant cannot take over another tenant's address.
+        // After a restart, this backend's usual address may still be registered to its previous process. Free the
+        // address if its holder is gone and had the same rights. Checking the rights keeps one tenant from taking over
+        // another tenant's address.
         holders.entrySet()
                 .removeIf(last -> last.getValue().address().equals(usual)
                         && alike.test(last.getValue())
@@ -76,8 +79,8 @@ final class TunnelAddresses {
         if (!room) {
             return Optional.empty();
         }
-        // Resolve collisions, such as two Raspberry Pis in different homes with the same default name and private
-        // address.
+        // Two backends can hash to the same tunnel address, such as Raspberry Pis in different homes with the same
+        // default name and private IP address. If the address is taken, derive another from the backend's ID.
         InetAddress address = usual;
         for (int twin = 0; isTaken(address); twin++) {
             address = hash(backend.id() + twin);

@@ -154,11 +154,12 @@ final class TunnelledBackend {
     }
 
     /**
-     * Returns whether the {@code host} address refers to the same machine here as on the backend. A container address
-     * such as 172.17.0.2 usually does not.
+     * Returns whether this load balancer may connect directly to {@code host}, an endpoint address that the backend has
+     * announced. The backend's own address always qualifies.
      *
-     * <p>For a tenant, only the backend's own address is accepted. Otherwise a tenant could make the load balancer
-     * connect to arbitrary hosts.
+     * <p>Other private addresses, such as a container's 172.17.0.2, qualify only if the backend runs on this machine,
+     * because they could otherwise denote a different host here. The backend must also be the operator's, so that a
+     * tenant cannot make the load balancer connect to arbitrary hosts.
      */
     private boolean meansTheSame(InetAddress host, InetAddress backend) {
         return host.equals(backend)
@@ -184,20 +185,23 @@ final class TunnelledBackend {
             return Optional.empty();
         }
         if (HostAddresses.isLocal(own) && HostAddresses.isLocal(seen)) {
-            // A child load balancer on this host must be reached through its tunnel. The child cannot trust loopback
-            // connections, because any local user can open one.
+            // A backend on this host is normally reached directly over loopback. If it is itself a load balancer (a
+            // child of this one), use its tunnel instead. Any local user can open a loopback connection, so the child
+            // could not tell that the connection comes from us.
             boolean child = announcement.applications().stream().anyMatch(one -> one.branch() != null);
             return child ? Optional.empty() : Optional.of(own.isLoopbackAddress() ? own : LOOPBACK);
         }
-        // The address that the backend reports must equal the source address of its connection. Otherwise the backend
-        // is behind a NAT, and neither address would reach it.
+        // Connect directly only if the address that the backend reports is also the one that its connection came from.
+        // If they differ, the backend is behind a NAT: the first address is internal to its network, and the second is
+        // the NAT gateway's.
         return Optional.of(own)
                 .filter(at -> at.equals(seen) && PrivateAddresses.isPrivate(at) && !at.isLinkLocalAddress());
     }
 
     /**
-     * Finds UDP port conflicts: local applications that use the same port on which the load balancer must listen for
-     * them. The registry misses these conflicts because it sees only tunnel addresses.
+     * Returns this backend's UDP applications that compete with the load balancer for a port. That happens if both run
+     * on the same host and the application's own port equals its public listen port. The registry cannot detect this,
+     * because it is given the application's tunnel address in place of the real one.
      */
     List<Application> atOwnListener() {
         List<Application> same = announcement.applications().stream()
@@ -213,8 +217,9 @@ final class TunnelledBackend {
     }
 
     /**
-     * Returns whether the tunnel really comes from the backend's direct address. This check is needed because we may
-     * have learned the address from another private network. Here, it could belong to a different machine.
+     * Returns whether the backend's tunnel connection comes from the address at which we would connect to it directly.
+     * That address is private, and may have been observed in a different private network. Without this confirmation, it
+     * could lead to an unrelated machine in ours.
      */
     boolean isConfirmedBy(TunnelHub.Ends tunnel) {
         return direct.filter(at -> at.isLoopbackAddress()
@@ -235,8 +240,9 @@ final class TunnelledBackend {
                         .filter(Application::isClosed)
                         .toList());
         if (isAnyDirect()) {
-            // The direct address works from here, but may not work for other load balancers. Keep the tunnel flag,
-            // which stops the registry from sharing the address with them.
+            // This load balancer can reach the backend directly, but other load balancers may not be able to. Pass on
+            // the direct address, but leave the announcement's tunnel mode on, because the registry then does not share
+            // the address with them.
             next.announced(
                     member,
                     announcement.via(direct.orElseThrow().getHostAddress(), applications, announcement.tunnel()),

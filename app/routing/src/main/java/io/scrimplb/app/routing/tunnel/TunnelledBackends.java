@@ -45,7 +45,8 @@ import org.slf4j.LoggerFactory;
  */
 public final class TunnelledBackends implements MembershipEvents, Feature {
     /**
-     * How long a tunnel must be down before it is reported as a problem. Opening a tunnel takes less time than this.
+     * How long a tunnel must be down before it is reported as a problem. The delay avoids reporting a tunnel that is
+     * still being opened.
      */
     static final Duration MISSING_AFTER = Duration.ofSeconds(5);
 
@@ -138,8 +139,8 @@ public final class TunnelledBackends implements MembershipEvents, Feature {
         backend.address.ifPresent(address -> hub.bind(TunnelPort.holder(member), address));
         backend.announceTo(next);
         if (!present.contains(member.id())) {
-            // The announcement arrived after the backend left the view. Remove the backend now, because there may be no
-            // further view change.
+            // This announcement arrived after the backend had left the cluster. Entries are normally removed when the
+            // membership changes, but that change has already been processed, so remove the entry now.
             backends.remove(member.id());
         }
         if (!ticking) {
@@ -215,8 +216,9 @@ public final class TunnelledBackends implements MembershipEvents, Feature {
     }
 
     /**
-     * Returns whether a tenant's backend appears to share its IP address with another load balancer, for example
-     * because of port forwarding. Tenants may not use a load balancer's address, so such a backend must use its tunnel.
+     * Returns whether a tenant's backend appears to have the same IP address as one of the other load balancers, for
+     * example because of port forwarding. A tenant may not direct traffic to a load balancer's address, so such a
+     * backend must be reached through its tunnel.
      */
     private boolean isAtOtherLoadBalancer(TunnelledBackend backend) {
         return backend.hasToken()
@@ -291,8 +293,8 @@ public final class TunnelledBackends implements MembershipEvents, Feature {
     }
 
     /**
-     * Asks the backends to connect to the process that replaces this one. Must be called after the cluster port is
-     * closed. Existing tunnels keep working.
+     * Asks the backends to open new tunnels, while their existing tunnels keep working. Close the cluster port first,
+     * so that the new tunnels reach the process that replaces this one.
      */
     @Override
     public synchronized void close() {

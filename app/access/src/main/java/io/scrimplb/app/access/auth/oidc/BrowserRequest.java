@@ -15,7 +15,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * A view of the parts of a request that a login needs. Valid only as long as the underlying {@link FilteredRequest}.
+ * Gives the login code access to a request's URL, headers and cookies. It reads them from the underlying {@link
+ * FilteredRequest}, so it must not be used once that object is no longer valid.
  */
 public final class BrowserRequest {
 
@@ -131,8 +132,9 @@ public final class BrowserRequest {
     }
 
     /**
-     * Finds up to {@code limit} cookies by prefix, and returns the text after the prefix. For example, searching for
-     * "id=" finds "42" in the cookie "id=42". Over HTTPS, the cookie would have to be "__Host-id=42".
+     * Finds up to {@code limit} cookies that start with {@code beginning}, and returns the rest of each. For example,
+     * "id=" yields "42" for the cookie "id=42". Over HTTPS, our cookie names have the prefix "__Host-", which this
+     * method adds to {@code beginning} automatically.
      */
     public List<String> cookies(String beginning, int limit) {
         String wanted = (secure ? HOST_ONLY : "") + beginning;

@@ -19,7 +19,8 @@ import java.util.stream.Stream;
  * @param created the start time in seconds since the epoch
  * @param origin the scheme, host and port that the browser requested
  * @param target the path and query to return to; begins with a slash
- * @param groups hash codes of the user groups that may access the requested page; see {@link Session}
+ * @param groups hash codes of the user groups that may access the requested page. If the user has more groups than fit
+ *     in the session cookie, these get priority; see {@link Session}
  */
 public record LoginAttempt(String verifier, long created, String origin, String target, List<Integer> groups) {
 

@@ -30,15 +30,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * An asynchronous client for an OpenID Connect provider, for use on event loops. All requests run on one worker with a
- * bounded queue. The provider is also polled regularly, so that outages appear in the status. Thread-safe; no method
- * blocks.
+ * An asynchronous client for an OpenID Connect provider. Requests to the provider wait in a bounded queue and run on
+ * one background thread, so no method blocks and event loops may call this class. The provider is also polled
+ * regularly, so that outages appear in the load balancer's status. Thread-safe.
  */
 public final class Provider implements AutoCloseable {
 
     /**
-     * The capacity of the queue of authorization codes to redeem. Once the queue is a quarter full, each client is
-     * limited to one code. This keeps a few attackers from filling the queue.
+     * Maximum number of logins waiting for their authorization code to be exchanged for tokens. Once a quarter of this
+     * number is reached, a client that already has a login waiting cannot add another. This keeps a few attackers from
+     * filling the queue.
      */
     static final int MAX_WAITING = 128;
 
@@ -48,8 +49,8 @@ public final class Provider implements AutoCloseable {
     private static final int MAX_WAITING_FOR_DISCOVERY = 256;
 
     /**
-     * An authorization code is dropped after waiting this long in the queue. Otherwise, stale codes would pile up while
-     * the provider hangs.
+     * How long a login may wait in the queue for its authorization code to be exchanged for tokens. It is then dropped,
+     * so that old logins do not pile up while the identity provider is unresponsive.
      */
     private static final Duration MAX_WAIT = Duration.ofSeconds(20);
 
@@ -206,8 +207,8 @@ public final class Provider implements AutoCloseable {
     }
 
     /**
-     * Returns whether the given duration has elapsed since {@code start}. Uses the absolute time difference, in case
-     * the clock was set back.
+     * Returns whether the current time is at least {@code time} away from {@code start}, in either direction. Counting
+     * both directions keeps a period from lasting far too long when the clock is set back.
      */
     private boolean isOver(Instant start, Duration time) {
         return Duration.between(start, clock.instant()).abs().compareTo(time) >= 0;

@@ -9,11 +9,12 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The contents of a session cookie. It stores who the user is, not what they may access, so changes to access rules
- * take effect immediately.
+ * The contents of a session cookie: the user's identity and groups. Permissions are not stored, so changes to access
+ * rules take effect immediately.
  *
- * <p>A user may have more groups than fit in a cookie. The groups required for the requested page then get priority. If
- * another page needs an omitted group, the user logs in again, usually without noticing.
+ * <p>If the user's groups do not all fit in a cookie, those needed for the requested page get priority. If another page
+ * later needs an omitted group, the browser is redirected to the identity provider to get a new session. The user is
+ * usually still signed in there, and sees no prompt.
  *
  * @param created the creation time in seconds since the epoch
  * @param partial whether any groups were omitted
@@ -22,14 +23,15 @@ import org.jspecify.annotations.Nullable;
 public record Session(User user, long created, boolean partial, int askedFor) {
 
     /**
-     * Maximum total size of the group names in a session cookie. The other fields and encryption add 820 bytes. The
-     * encoded cookie then has at most 3,100 characters; browsers allow 4,096.
+     * Maximum total size of the group names in a session cookie, chosen to stay below the browsers' limit of 4,096
+     * characters. The other fields and encryption add 820 bytes, and encoding the sum as text yields at most 3,100
+     * characters.
      */
     private static final int MAX_GROUP_BYTES = 1500;
 
     /**
-     * If a user's groups do not all fit in the cookie, those that grant access to the requested page are stored first.
-     * This constant limits their number. It can be small, since one matching group is enough for access.
+     * Maximum number of groups that get priority when a user's groups do not all fit in the cookie. Priority goes to
+     * groups that grant access to the requested page. The limit can be small, since one such group is enough.
      */
     private static final int MAX_ASKED_GROUPS = 3;
 

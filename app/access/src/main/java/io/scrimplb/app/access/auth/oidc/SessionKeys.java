@@ -15,18 +15,21 @@ import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encrypts OIDC sessions and login attempts with AES-GCM. Each configured login has its own instance. Immutable.
+ * Encrypts OIDC sessions and login attempts with AES-GCM. There is one instance per configured login service.
+ * Immutable.
  *
- * <p>The key is derived from five inputs: the cluster secret, login name, issuer, client ID and client secret. Changing
- * any input invalidates all sessions.
+ * <p>The key is derived from the cluster secret and from the service's name, issuer, client ID and client secret. A
+ * session can be decrypted only with the values that it was encrypted with.
  *
- * <p>Every load balancer can derive the key. Backends with a join token cannot, because they lack the cluster secret.
+ * <p>All load balancers therefore derive the same key. A backend that joined with a token does not know the cluster
+ * secret, and so cannot derive it.
  */
 public final class SessionKeys {
 
     /**
-     * The minimum length of the OIDC client secret. Applies only if no cluster secret exists, because the cookie key is
-     * then derived from the client secret alone. An attacker could brute-force a short secret and forge sessions.
+     * The minimum length of the OIDC client secret in a cluster that has no cluster secret. The key for session cookies
+     * is normally derived from both secrets. If the client secret is the only one and is short, an attacker could find
+     * it by brute force and forge sessions.
      */
     public static final int MIN_CLIENT_SECRET_CHARS = 20;
 
@@ -84,7 +87,10 @@ public final class SessionKeys {
         return text == null ? null : Session.decode(text);
     }
 
-    /** Decrypts an attempt, or returns null if it was not sealed for this site and browser. Does not check expiry. */
+    /**
+     * Decrypts a login attempt. Returns null unless it was encrypted with the same {@code site} and {@code browser}
+     * values. The caller must check whether the attempt has expired.
+     */
     public @Nullable LoginAttempt attempt(String sealed, String site, String browser) {
         String text = open(sealed, "attempt " + site + " " + browser);
         return text == null ? null : LoginAttempt.decode(text);

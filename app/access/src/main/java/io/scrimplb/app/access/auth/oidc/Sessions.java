@@ -16,8 +16,9 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Looks up the session of a request. Recently decrypted cookies are cached, because decryption takes longer than
- * forwarding a request. A change of the cluster secret takes effect within a second. Thread-safe and lock-free.
+ * Reads a request's session from its encrypted cookie. Recently decrypted cookies are cached, because decryption takes
+ * longer than forwarding a request. The encryption keys are derived from the cluster secret, and are updated within a
+ * second if it changes. Thread-safe and lock-free.
  */
 public final class Sessions {
 
@@ -172,8 +173,8 @@ public final class Sessions {
             return user.id();
         }
         if (header.endsWith("groups")) {
-            // Skip names that contain a comma or surrounding spaces, because the application would parse them as
-            // different groups.
+            // The header is a comma-separated list. Omit group names with a comma or with leading or trailing spaces,
+            // because splitting and trimming would turn them into groups that the user may not belong to.
             return user.groups().stream()
                     .filter(group -> !group.contains(",") && group.equals(group.strip()))
                     .collect(Collectors.joining(","));

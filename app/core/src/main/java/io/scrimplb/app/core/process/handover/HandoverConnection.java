@@ -37,7 +37,10 @@ final class HandoverConnection implements AutoCloseable {
     static final String ABORT = "abort";
     static final String REASON = "reason";
 
-    /** Maximum message size. A message needs about 60 bytes per listener and 100 bytes per UDP flow. */
+    /**
+     * Maximum message size. The largest messages list the listeners and UDP flows being handed over, at about 60 bytes
+     * per listener and 100 bytes per flow.
+     */
     private static final int MAX_BYTES = 4 << 20;
 
     private static final int READ_BYTES = 4096;
@@ -59,7 +62,7 @@ final class HandoverConnection implements AutoCloseable {
     /**
      * Returns whether the other process runs as the same user as this process.
      *
-     * @param own a file created by this process
+     * @param own any file that this process created; its owner tells us which user we run as
      */
     boolean isSameUser(Path own) throws IOException {
         return channel.getOption(ExtendedSocketOptions.SO_PEERCRED).user().equals(Files.getOwner(own));

@@ -38,8 +38,8 @@ public final class HandoverServer implements AutoCloseable {
      */
     private static final Duration PREPARATION = Duration.ofMinutes(2);
     /**
-     * How long to wait for the new process to become ready. The old process has already left the cluster when this wait
-     * begins.
+     * How long the new process may take to become ready, counted from when this process releases its ports and leaves
+     * the cluster.
      */
     private static final Duration START = Duration.ofMinutes(1);
 
@@ -182,7 +182,8 @@ public final class HandoverServer implements AutoCloseable {
     /**
      * Handles a handover request from a new process.
      *
-     * @return true if the handover failed partway and this process had to take back its ports and files
+     * @return whether this process gave up its ports and files, and then took them back because the new process failed.
+     *     The result is false both after a successful handover and if the request was refused
      */
     private boolean greet(HandoverConnection connection, JsonNode hello) throws HandoverException {
         Optional<String> obstacle = hello.path("protocol").asInt() == HandoverConnection.PROTOCOL
@@ -219,8 +220,8 @@ public final class HandoverServer implements AutoCloseable {
     /**
      * Waits for the new process to request the listening sockets, and returns the request.
      *
-     * <p>The new process may first ask which applications are being deployed or woken up, because a handover would
-     * strand their waiting clients. This method answers such queries too.
+     * <p>Meanwhile, answers the new process's queries about which applications are being deployed or woken up. Requests
+     * for those applications are queued in this process, and a handover at that moment would strand them.
      */
     private JsonNode awaitRequestForSockets(HandoverConnection connection) throws HandoverException {
         while (true) {
@@ -251,8 +252,9 @@ public final class HandoverServer implements AutoCloseable {
     }
 
     /**
-     * Sends the sockets of the UDP flows to the new process. A failure is only logged, because the new process is
-     * already serving and the flows will simply start again.
+     * Sends the sockets of the active UDP flows to the new process, so that the flows can continue there. A failure is
+     * logged but does not undo the handover, since the new process is already serving. Each client's next datagram then
+     * starts a new flow.
      */
     private void passOn(DatagramHandover datagrams, String name) {
         try {

@@ -5,24 +5,24 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Callbacks that run in the old process while a new process takes over. They are called one at a time, in declaration
- * order, and may block.
+ * Callbacks that run in the old process while a new process takes over. The methods are declared in the order of the
+ * handover's steps. They are called one at a time and may block.
  */
 public interface ReplaceableProcess {
     /** Returns the reason why the process cannot be replaced now, or empty if it can. May be called on any thread. */
     Optional<String> obstacle();
 
     /**
-     * Returns whether this process is ready for clients. A ready process is replaced only once its successor is ready
-     * too.
+     * Returns whether this process is ready for clients. If so, the new process must also become ready before it may
+     * take over.
      */
     boolean isReady();
 
     /**
-     * Returns the applications that are being deployed or woken up and have requests waiting.
+     * Returns the applications for which this process is holding back requests until a deploy or wake-up finishes.
      *
-     * <p>The new process delays the handover until this set is empty, because the waiting requests could not be
-     * forwarded after {@link #release}.
+     * <p>The new process delays the handover until this set is empty. After {@link #release}, this process is no longer
+     * in the cluster and would be unable to forward those requests.
      */
     Set<String> held();
 
@@ -35,7 +35,10 @@ public interface ReplaceableProcess {
      */
     void keep();
 
-    /** Leaves the cluster and releases exclusively held ports and files. The process continues to serve clients. */
+    /**
+     * Makes way for the new process by leaving the cluster and releasing the ports and files that only one process can
+     * hold at a time. This process keeps its client-facing sockets and continues to serve on them.
+     */
     void release();
 
     /**

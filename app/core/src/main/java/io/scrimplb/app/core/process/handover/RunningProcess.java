@@ -40,16 +40,16 @@ public final class RunningProcess implements AutoCloseable {
     private static final long SEARCH_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     /**
-     * The pause between the end of a deployment or wake-up and the handover. It gives {@code scrimp deploy} time to
-     * fetch the result from the old process.
+     * A handover waits while the old process is deploying or waking an application. This is the extra delay after that
+     * work ends, which lets {@code scrimp deploy} fetch the result before the old process is replaced.
      */
     private static final Duration AFTER_HOLD = Duration.ofSeconds(1);
 
     /**
-     * The file name of the Unix socket for receiving file descriptors.
+     * The file name of the Unix socket on which this process receives file descriptors.
      *
-     * <p>Keep this name short, because the kernel limits the length of socket paths. Any name up to the length of the
-     * handover socket's name is safe.
+     * <p>The kernel limits the length of socket paths. The path of the old process's handover socket is known to fit,
+     * so keep this name no longer than that socket's.
      */
     private static final String OWN_SOCKET =
             Long.toString(ProcessHandle.current().pid());
@@ -323,8 +323,8 @@ public final class RunningProcess implements AutoCloseable {
     }
 
     /**
-     * Closes the connection to the old process. If our exit request went unanswered, the connection is left open
-     * instead.
+     * Closes the connection to the old process, unless that process failed to answer when told to exit. If it later
+     * recovered, it would take a closed connection to mean that this process had crashed.
      */
     @Override
     public void close() {

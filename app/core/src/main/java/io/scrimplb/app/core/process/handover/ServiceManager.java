@@ -22,11 +22,10 @@ public final class ServiceManager {
     private ServiceManager() {}
 
     /**
-     * Tells systemd that this process is ready. Does nothing unless {@code NOTIFY_SOCKET} is set.
+     * Tells systemd that this process is ready, and then writes the process ID to the file named by {@code PIDFILE}, if
+     * any. {@code systemctl reload} waits for that file. Both steps are skipped if {@code NOTIFY_SOCKET} is not set.
      *
-     * <p>If {@code PIDFILE} is set, this method then writes the PID file, which {@code systemctl reload} waits for.
-     *
-     * @param environment the process environment
+     * @param environment the environment variables of this process
      */
     public static void ready(Map<String, String> environment) {
         String address = environment.getOrDefault("NOTIFY_SOCKET", "");

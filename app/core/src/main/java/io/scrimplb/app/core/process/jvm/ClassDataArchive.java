@@ -186,7 +186,8 @@ public final class ClassDataArchive {
                 "-D" + GIVEN + "=true",
                 "-XX:+UnlockDiagnosticVMOptions",
                 "-XX:ArchiveRelocationMode=0",
-                // Suppress the warning if the jar was replaced but the archive was not.
+                // If the jar has been replaced, the JVM ignores the outdated archive. That is harmless, so suppress its
+                // warning.
                 "-Xlog:cds=off",
                 "-Xlog:cds+dynamic=off");
     }

@@ -18,10 +18,11 @@ import org.slf4j.LoggerFactory;
  */
 public final class CompilerPriority {
     /**
-     * The priority of the optimizing compiler (C2) is lowered only on machines with one or two processors.
+     * The largest number of processors for which the optimizing compiler (C2) gets a lower priority.
      *
-     * <p>On larger machines, C2 may start additional threads for the quick compiler (C1), which would inherit the low
-     * priority.
+     * <p>With more processors, the JVM adds compiler threads on demand, and a new thread inherits the priority of the
+     * thread that starts it. The low priority could then spread to the quick compiler (C1), which must not be slowed
+     * down.
      */
     private static final int MOST_PROCESSORS = 2;
 
@@ -63,7 +64,7 @@ public final class CompilerPriority {
                 }
             }
         } catch (IOException | RuntimeException e) {
-            // There is no such command, or the system does not allow it.
+            // Most likely, renice is not installed or we may not run it. The compiler just keeps its normal priority.
             log.debug("cannot change the priority of the JIT compiler: {}", e.getMessage());
         }
     }

@@ -26,7 +26,10 @@ public record MemoryPlan(long heapBytes, long bufferBytes, long youngBytes, bool
 
     private static final long LEAST_AUTOMATIC = 128 * MB;
 
-    /** The smallest memory limit at which the optimizing compiler is worth its cost. */
+    /**
+     * The JVM's optimizing compiler (C2) is enabled only if the process may use at least this much memory. Below that,
+     * faster code is not worth the memory that the compiler takes.
+     */
     private static final long OPTIMIZING_FROM = 256 * MB;
 
     /** Memory used under load by the optimizing compiler, its profiles and its code. */
@@ -40,10 +43,10 @@ public record MemoryPlan(long heapBytes, long bufferBytes, long youngBytes, bool
             "-XX:C1MaxTrivialSize=12");
 
     /**
-     * JVM options that limit compiled code to about 14 MB on Java 19 and earlier.
+     * JVM options that make Java 19 and earlier discard unused compiled code sooner. Later versions do not need them.
      *
-     * <p>Those versions normally discard unused code only when the code cache is nearly full. These options set a 24 MB
-     * cache and start discarding when it is 60 % full. Later versions discard unused code without being told to.
+     * <p>By default, the older JVMs wait until the code cache is nearly full. These options set a 24 MB cache and start
+     * discarding when only 40% of it is free, that is, at about 14 MB of code.
      */
     private static final List<String> SWEEPING =
             List.of("-XX:ReservedCodeCacheSize=24m", "-XX:StartAggressiveSweepingAt=40");
@@ -51,11 +54,11 @@ public record MemoryPlan(long heapBytes, long bufferBytes, long youngBytes, bool
     private static final int LAST_JAVA_WITH_SWEEPER = 19;
 
     /**
-     * Options that speed up the optimizing compiler (C2), mainly by limiting inlining.
+     * Options that make the optimizing compiler (C2) finish sooner, mainly by limiting inlining. Compile time matters,
+     * because each new kind of traffic runs slowly until its code is compiled.
      *
-     * <p>The proxy has many short methods, which C2 would inline aggressively. That takes four times as long and three
-     * times as much memory. Compile time matters, because each new kind of traffic runs slowly until its code is
-     * compiled.
+     * <p>Without these options, C2 would inline the proxy's many short methods aggressively, and compiling would take
+     * four times as long and three times as much memory.
      */
     private static final List<String> OPTIMIZING = List.of(
             "-XX:TieredStopAtLevel=4",
@@ -81,8 +84,8 @@ public record MemoryPlan(long heapBytes, long bufferBytes, long youngBytes, bool
         static Baseline of(Role role) {
             return switch (role) {
                 case LOAD_BALANCER -> new Baseline(72 * MB, 24 * MB, 8 * MB, 0);
-                // Sized for a backend that uses a tunnel. Without a tunnel, a backend needs at most half the heap and
-                // almost no buffer memory.
+                // These sizes allow for the worst case, in which the backend relays its applications' traffic through a
+                // tunnel. Otherwise it uses at most half of this heap and almost no buffer memory.
                 case BACKEND -> new Baseline(60 * MB, 32 * MB, 32 * MB, 2 * MB);
             };
         }
@@ -162,8 +165,8 @@ public record MemoryPlan(long heapBytes, long bufferBytes, long youngBytes, bool
                 "-XX:+UnlockDiagnosticVMOptions",
                 "-XX:AsyncDeflationInterval=10000",
                 "-XX:GuaranteedSafepointInterval=10000",
-                // Stop Java 17 from generating a helper class for each constructor that is called 15 times through
-                // reflection.
+                // After 15 reflective calls to a constructor or method, Java 17 generates a class to speed up further
+                // calls. Turn that off to save memory.
                 "-Dsun.reflect.inflationThreshold=" + Integer.MAX_VALUE,
                 "-XX:-UsePerfData"));
         options.addAll(optimizing ? OPTIMIZING : QUICK);

@@ -15,9 +15,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reduces the memory use of a JVM that was started with plain {@code java -jar}. This class disables the optimizing
- * compiler and returns freed memory to the operating system. It cannot limit the heap size. It has no effect unless the
- * JVM supports HotSpot's diagnostic commands.
+ * Reduces the memory use of a JVM that was started without tuning options, as with plain {@code java -jar}. This class
+ * returns freed memory to the operating system and can disable the optimizing JIT compiler. It uses HotSpot's
+ * diagnostic commands, so it has no effect on a JVM without them. It cannot lower the maximum heap size, which is fixed
+ * when the JVM starts.
  */
 public final class MemorySaver {
     private static final Logger log = LoggerFactory.getLogger(MemorySaver.class);
@@ -33,8 +34,10 @@ public final class MemorySaver {
     private MemorySaver() {}
 
     /**
-     * Starts a daemon thread that keeps memory use low. Does nothing if the user has chosen explicit JVM options. Call
-     * this early, because the optimizing compiler allocates most of its memory during startup.
+     * Starts a daemon thread that returns unused memory to the operating system. Depending on the memory plan, the
+     * thread also disables the optimizing JIT compiler. Call this early, before that compiler has allocated its memory.
+     *
+     * <p>Does nothing if the user has tuned the JVM with {@code -X} options.
      *
      * @param limitBytes see {@link MemoryPlan#of}
      */
@@ -82,8 +85,9 @@ public final class MemorySaver {
     }
 
     /**
-     * Shrinks the heap with a full collection, and makes the heap grow in smaller steps afterwards. Otherwise the whole
-     * of the large initial heap would soon occupy physical memory.
+     * Shrinks the heap with a full collection, and makes it grow in smaller steps afterwards. The JVM starts with a
+     * large heap. If the heap stayed that size, allocations would soon touch every page, and all of it would occupy
+     * physical memory.
      */
     private static void shrinkHeap() {
         HotSpotDiagnosticMXBean jvm = ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);

@@ -140,7 +140,8 @@ public final class Program {
         try {
             process.getOutputStream().close();
         } catch (IOException e) {
-            // The program has already exited, and its exit status gives the reason.
+            // Closing the pipe fails if the program has already exited. Ignore this, because the exit status tells us
+            // whether the program succeeded.
         }
     }
 

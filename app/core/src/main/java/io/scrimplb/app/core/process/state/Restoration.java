@@ -27,8 +27,8 @@ import java.util.stream.Stream;
 import org.slf4j.LoggerFactory;
 
 /**
- * Restores the files of a {@link Backup}. All files are staged before any existing file is moved, so running out of
- * disk space changes nothing. The previous files are kept. Not thread-safe.
+ * Restores the files of a {@link Backup}. All files are first written to a temporary location, so the existing files
+ * are untouched if the disk fills up. The existing files are then moved aside rather than deleted. Not thread-safe.
  */
 public final class Restoration {
     /** Maximum depth of lock files within a state directory. */
@@ -107,7 +107,10 @@ public final class Restoration {
         }
     }
 
-    /** Restores the files and returns the directories that hold the previous files. */
+    /**
+     * Restores the files from the backup. The files that they replace are moved aside, into the directories that this
+     * method returns.
+     */
     public List<Path> run() throws IOException {
         Map<Step, Path> staged = new IdentityHashMap<>();
         List<Closeable> taken = new ArrayList<>();
@@ -175,8 +178,8 @@ public final class Restoration {
     /**
      * Writes a step's files to the staging directory.
      *
-     * @param owner the user who replaces the original owner of the top-level file or directory, typically the service
-     *     account. Other users' files are not reassigned
+     * @param owner the new owner of the top-level file or directory, typically the service account. Files that had the
+     *     same owner as the top level in the backup get this owner too. All other files keep their owners
      */
     private static void write(Step step, Path stage, String owner) throws IOException {
         Backup.Item top = step.place().items().get(0);

@@ -100,8 +100,9 @@ public final class SavedState {
     }
 
     /**
-     * Frees the cached copy of the file's text, which is worthwhile for a large file. If the file must be rewritten
-     * later, the text is taken from the given supplier. This call writes nothing.
+     * Replaces the in-memory copy of the file's text with a supplier that can regenerate it. After reading the file,
+     * this object keeps such a copy in case the file has to be rewritten, which wastes memory if the file is large.
+     * This call writes nothing.
      */
     public synchronized void holds(Supplier<String> text) {
         latest = text;

@@ -79,8 +79,9 @@ public final class SavedStates implements AutoCloseable {
     }
 
     /**
-     * Tries to lock the state directory. A previous process that is about to exit may still hold the lock. A failure is
-     * therefore only logged, and each later write tries again.
+     * Tries to lock the state directory, and logs a message instead of throwing if that fails. The failure may be
+     * temporary, for example if the previous process has not exited yet, so each later write tries to take the lock
+     * again.
      */
     public void open() {
         try {

@@ -21,8 +21,8 @@ import org.slf4j.LoggerFactory;
  * <li>An essential thread is unresponsive for {@value #STUCK_CHECKS} checks in a row, one second apart.
  * </ul>
  *
- * <p>Late checks are not counted, so a healthy process survives SIGSTOP or a virtual machine pause. The watchdog also
- * spares threads that are blocked on logging or may be paused in a debugger.
+ * <p>If the watchdog itself wakes up late, the whole process was probably paused, for example by SIGSTOP, so that check
+ * does not count. A thread is also not considered stuck if it is blocked on logging or may be paused in a debugger.
  */
 public final class Watchdog implements AutoCloseable {
     static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -40,8 +40,8 @@ public final class Watchdog implements AutoCloseable {
     static final int STUCK_CHECKS = 120;
 
     /**
-     * Multiplies the check interval while the process is healthy and has plenty of memory. Each check wakes every
-     * monitored thread, so checking less often saves CPU time.
+     * The interval between checks is this many times longer while all threads respond and memory is plentiful. This
+     * saves CPU time, because each check wakes every monitored thread.
      */
     private static final int CALM_CHECKS = 10;
 

@@ -48,8 +48,8 @@ import org.slf4j.LoggerFactory;
  */
 public final class AccessControl implements Feature, ApiTokens {
     /**
-     * How long backends have to fetch the new cluster secret after a rotation. To be eligible, a backend must know the
-     * old secret and must have been connected during the rotation.
+     * After the cluster secret is rotated, the backends that were connected with the old secret at that moment have
+     * this long to fetch the new one.
      */
     static final Duration FETCH_TIME = Duration.ofMinutes(10);
 
@@ -152,8 +152,8 @@ public final class AccessControl implements Feature, ApiTokens {
      * Returns whether a member's credential is still valid. If not, the member's applications must not be served. Does
      * not block.
      *
-     * <p>Rotating the cluster secret can invalidate members that joined with the old secret. Merely changing the secret
-     * in the configuration does not.
+     * <p>A member that joined with the cluster secret can become invalid when {@code rotate()} replaces that secret.
+     * Editing the secret in the configuration file does not count as a rotation.
      */
     public boolean admits(MemberFacts facts) {
         CredentialRef credential = facts.credential();
@@ -266,8 +266,9 @@ public final class AccessControl implements Feature, ApiTokens {
     }
 
     /**
-     * Returns what an admin API token is allowed to do, or empty if it is no longer valid. A token that is used for the
-     * first time is added to the credential table, so that operators can list it.
+     * Returns what an admin API token is allowed to do, or empty if it is no longer valid. A correctly signed token can
+     * be valid without being in the credential table. Such a token is added on first use, so that operators can list
+     * it.
      */
     @Override
     public Optional<Access> access(Signed signed) {
@@ -355,8 +356,8 @@ public final class AccessControl implements Feature, ApiTokens {
     }
 
     /**
-     * Removes a revoked load balancer from the roster, so that it no longer counts towards the quorum. Retries once a
-     * second, because only a disconnected load balancer can be removed.
+     * Removes a revoked load balancer from the list of those that count towards the quorum. This fails until it has
+     * disconnected, so the removal is retried once a second for up to {@code seconds} seconds.
      */
     private void forget(String loadBalancer, int seconds) {
         if (!roster.forget(loadBalancer) && seconds > 0) {
@@ -373,13 +374,13 @@ public final class AccessControl implements Feature, ApiTokens {
     }
 
     /**
-     * Rotates the cluster secret.
+     * Replaces the cluster secret, after recording which backends may fetch the new one.
      *
-     * <p>First records which backends may fetch the new secret. Only currently connected backends qualify, because
-     * anyone who presents the old secret later could be an attacker.
+     * <p>Knowing the old secret is not enough to qualify, because it may have leaked. A backend must also be connected
+     * at this moment.
      *
-     * <p>The rotation does not wait for that list to replicate. Waiting would give a revoked load balancer more time to
-     * use the old secret.
+     * <p>The secret is replaced without waiting for the other load balancers to receive that list, so that a revoked
+     * member loses access as soon as possible.
      *
      * @param hosts the hosts of the revoked members. No process on these hosts gets the new secret
      */

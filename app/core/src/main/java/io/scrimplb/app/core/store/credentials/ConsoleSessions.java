@@ -36,10 +36,11 @@ public final class ConsoleSessions {
     static final Duration TICKET_TIME = Duration.ofMinutes(10);
 
     /**
-     * Maximum number of login tickets and sessions per group of users. Sessions still count after they have ended.
+     * Maximum number of login tickets and sessions that the credential table holds for one group of users. An ended
+     * session counts until its entry is deleted.
      *
-     * <p>There are three groups: viewers, operators, and {@code scrimp console} users. Separate quotas keep one group
-     * from locking out the others.
+     * <p>The groups are viewers, operators, and users who log in with a link from {@code scrimp console}. Separate
+     * quotas keep one group from locking out the others.
      */
     static final int MAX_LINES = 600;
 
@@ -119,9 +120,9 @@ public final class ConsoleSessions {
         String token =
                 access.keys().get(0).sign(new ApiToken(user.name(), role(user), Claims.UNLIMITED, end, random()));
         String id = access.verify(token).orElseThrow().credential().id();
-        // The same ticket may be redeemed on two load balancers at once. Only the first session is then valid, so
-        // recheck our session after the write has been replicated. We will know of any competing session by then,
-        // because peers send their sessions before they acknowledge a write.
+        // A ticket is good for one session, but two load balancers may redeem it at the same time. In that case the
+        // earlier session wins, so check after replication that ours is still valid. By then we know of any competing
+        // session, because a peer sends us its own sessions before it acknowledges our write.
         return write(id, Kind.SESSION, user, ticket, end)
                 .thenCompose(stored -> store.worker()
                         .submit(() -> table.find(id)

@@ -49,10 +49,11 @@ public final class CredentialDirectory {
     }
 
     /**
-     * Returns whether a credential was signed with one of this cluster's secrets and has not been revoked.
+     * Returns whether a credential is valid. It must not be revoked, and it must be signed with a current or retired
+     * cluster secret.
      *
-     * <p>Anyone who knows a retired secret could use it to forge credentials. A credential signed with a retired secret
-     * is therefore valid only if the credential table lists it.
+     * <p>If the secret is retired, the credential must also be listed in the table of issued credentials. Otherwise,
+     * anyone who knows that secret could still create new ones.
      */
     boolean isValid(CredentialRef credential) {
         return !table.isRevoked(credential.id())
@@ -92,8 +93,8 @@ public final class CredentialDirectory {
     }
 
     /**
-     * Returns the valid invitations, login tickets, sessions and tokens, oldest first. Also includes expired join
-     * tokens that were used to enroll machines, because those machines still have access.
+     * Returns the valid invitations, login tickets, sessions and tokens, oldest first. A join token's expiry only stops
+     * new machines from joining, so an expired token is still listed while machines that joined with it have access.
      */
     public List<IssuedCredential> tokens() {
         Instant now = store.now();
@@ -194,10 +195,11 @@ public final class CredentialDirectory {
     }
 
     /**
-     * Resolves the name or id prefix in a revoke command to a single credential id.
+     * Resolves the argument of a revoke command to a single credential ID.
      *
-     * <p>Ids have the highest priority, followed by operator-assigned names and then self-chosen member names. A
-     * hostile member therefore cannot make the command ambiguous by copying someone else's name.
+     * <p>The argument is tried as an ID prefix first, then as a name that the operator assigned, and last as a name
+     * that a member chose for itself. A hostile member therefore cannot make the command ambiguous by copying an ID or
+     * an assigned name.
      */
     String idOf(String name, List<MemberListing> members) {
         Map<String, String> byId = new TreeMap<>();
@@ -258,8 +260,9 @@ public final class CredentialDirectory {
     }
 
     /**
-     * Returns whether a member that joined with the cluster secret may still announce applications. It loses that right
-     * if it is revoked or left out of a secret rotation.
+     * Returns whether a member that joined with the cluster secret may still announce applications. It may not if its
+     * credential has been revoked. If its secret has since been retired, the member must be listed in the credential
+     * table or be connected with a current secret.
      */
     boolean admitsHolder(CredentialRef credential) {
         boolean rotated =
@@ -269,8 +272,9 @@ public final class CredentialDirectory {
     }
 
     /**
-     * Returns whether a connected member has the given credential id and a current cluster secret. This checks the live
-     * connections, because a connection can outlast its entry in the credential table.
+     * Returns whether a member is connected with this credential, and the credential was signed with a cluster secret
+     * that is still accepted. Such a member may no longer have an entry in the credential table, so the live
+     * connections are searched instead.
      */
     private boolean isConnected(String credential) {
         Membership joined = cluster.get();

@@ -112,11 +112,9 @@ public final class CredentialProblems implements Feature {
     }
 
     /**
-     * Returns a problem for each API token that expires soon.
-     *
-     * <p>Tokens issued for only a few days are skipped, because they are meant to be temporary.
-     *
-     * <p>Join tokens are not reported, because machines that have already joined keep working after the token expires.
+     * Returns a problem for each long-lived API token that is about to expire. A token whose entire lifetime is a week
+     * or less was meant to be temporary, so its expiry needs no warning. Nor does that of a join token, because the
+     * machines that joined with it keep working.
      */
     static List<Problem> ending(List<IssuedCredential> tokens, Instant now) {
         List<Problem> found = new ArrayList<>();

@@ -21,8 +21,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 
 /**
- * Persists the {@link CredentialTable} and replicates it to all load balancers. Thread-safe; only {@link #open} and
- * {@link #close} block.
+ * Persists the {@link CredentialTable} and replicates it to all load balancers. Thread-safe; only {@link #open}, {@code
+ * learn} and {@link #close} block.
  */
 public final class CredentialStore implements Feature {
     /**
@@ -49,8 +49,9 @@ public final class CredentialStore implements Feature {
     @Override
     public void open(FeatureContext context) {
         table.load();
-        // Do not serve clients until the peers' revocations have arrived. The routes restored from disk may lead to a
-        // machine that was revoked while this load balancer was down.
+        // A machine's credential may have been revoked while this load balancer was down, and the routes restored from
+        // disk would still lead to that machine. So do not serve clients until the other load balancers have sent their
+        // revocations.
         replicated.open(context, "waiting for the other load balancers to send their revocations");
     }
 
@@ -64,7 +65,10 @@ public final class CredentialStore implements Feature {
         return replicated.put(change.entries(), STORE_WAIT);
     }
 
-    /** Runs a task on the worker, so that it can read the table and {@link #write} atomically. */
+    /**
+     * Runs a task on the worker thread. The task can read the table and then call {@link #write} with no other change
+     * in between.
+     */
     <T> CompletableFuture<T> update(Callable<CompletableFuture<T>> task) {
         return worker.submit(task).thenCompose(result -> result);
     }

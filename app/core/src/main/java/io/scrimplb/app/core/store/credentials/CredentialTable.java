@@ -25,14 +25,14 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The credentials and revoked ids known to a load balancer. Both sets only grow, apart from the removal of long-expired
- * entries. Merging in any order therefore gives the same result on all load balancers, and a revocation is never
- * undone. One thread writes the table; any thread may read it.
+ * The issued credentials and revoked IDs known to a load balancer. Merging a peer's table never removes anything, so
+ * the order of merges does not matter and a merge cannot undo a revocation. Entries are deleted only well after they
+ * expire. One thread writes the table; any thread may read it.
  */
 final class CredentialTable {
     /**
-     * The table size at which this load balancer stops issuing credentials. Entries from peers are accepted until the
-     * table reaches twice this size.
+     * The table size at which this load balancer stops issuing credentials. Peers may have issued others in the
+     * meantime, so their entries are accepted until the table reaches twice this size.
      */
     static final int MAX_ENTRIES = 2_000;
 
@@ -43,8 +43,9 @@ final class CredentialTable {
     static final Duration KEEP_EXPIRED = Duration.ofDays(7);
 
     /**
-     * How long expired login tickets and sessions are kept. This must exceed a ticket's lifetime, because deleting a
-     * session makes its ticket look unused again.
+     * How long login tickets and sessions stay in the table after they expire. A ticket can be exchanged for a session
+     * only once, and the session's entry is the only evidence of that exchange. This time must therefore exceed a
+     * ticket's lifetime, or the ticket could be used again.
      */
     static final Duration KEEP_SESSIONS = Duration.ofHours(1);
 
@@ -212,8 +213,8 @@ final class CredentialTable {
     }
 
     /**
-     * Returns whether the table contains the credential or any credential derived from it. Rotating the cluster secret
-     * invalidates credentials for which this is false.
+     * Returns whether the table contains the given credential, or one that was issued in exchange for it. Only
+     * credentials that are on record in this way remain valid after the cluster secret is rotated.
      */
     boolean lists(String credential) {
         return find(credential).isPresent() || !machinesOf(credential).isEmpty();

@@ -25,13 +25,14 @@ import org.slf4j.LoggerFactory;
  * Issues and renews machine credentials. A machine gets its first credential in exchange for an invitation or join
  * token. Runs on the credential store's worker.
  *
- * <p>A machine's certificate alone is not trusted, because anyone who knows a retired cluster secret can forge
- * certificates. The service therefore also looks up the machine's key in the credential table.
+ * <p>A machine that already has a credential identifies itself with a certificate. Anyone who knows a former cluster
+ * secret could forge such a certificate, so the service also requires the machine's key to be listed in the credential
+ * table.
  */
 final class EnrollmentService {
     /**
-     * Maximum number of machine credentials per join token. Additional machines must authenticate with the token
-     * directly, so their access ends with the token's.
+     * Maximum number of machines that can exchange the same join token for credentials of their own. Further machines
+     * can still join, but must keep using the token, and so lose access when it stops being valid.
      */
     static final int MAX_MACHINES_OF_TOKEN = 250;
 
@@ -170,8 +171,8 @@ final class EnrollmentService {
     }
 
     /**
-     * Returns the machine's entry with a later expiry time. An entry is extended at most once a day, so that repeated
-     * requests cannot cause constant disk writes.
+     * Returns the machine's credential with its lifetime restarted from now. If that would extend it by less than a
+     * day, returns it unchanged, so that repeated requests cannot cause constant disk writes.
      */
     private IssuedCredential renew(IssuedCredential machine) {
         Instant end = store.now().plus(TOKEN_MACHINE_LIFE);

@@ -38,9 +38,9 @@ public record IssuedCredential(
     public static final String LOAD_BALANCER = "lb";
 
     /**
-     * Decides which copy of a credential to keep in a conflict; the greater copy wins. A later expiry has priority, so
-     * that renewals reach all load balancers. If the expiry is equal, a record of an ended session wins. Otherwise the
-     * older copy wins.
+     * Orders conflicting copies of a credential so that the one to keep comes last. The copy that expires later wins,
+     * so that renewals reach all load balancers. Ties go first to a copy that marks a session as ended, and then to the
+     * older copy.
      */
     static final Comparator<IssuedCredential> PRECEDENCE = Comparator.comparing(
                     (IssuedCredential one) -> one.expires().orElse(Instant.MAX))
@@ -62,8 +62,8 @@ public record IssuedCredential(
          */
         TOKEN_MACHINE,
         /**
-         * A short-lived credential for fetching the new cluster secret after a rotation. It is issued only to backend
-         * processes that know the old secret.
+         * A short-lived credential for a backend process that joined with the cluster secret itself. It lets the
+         * process fetch the new secret when the secret is rotated.
          */
         PROCESS,
         /** A single-use ticket that starts a console session. */
@@ -112,8 +112,8 @@ public record IssuedCredential(
     }
 
     /**
-     * Returns the ID used in certificates and revocations. For a machine that joined with a token, this is the token's
-     * ID.
+     * Returns the ID under which this credential appears in certificates and revocations. That is normally its own ID.
+     * A machine that joined with a token uses the token's ID, so revoking the token also revokes the machine.
      */
     public String credential() {
         return kind == Kind.TOKEN_MACHINE ? parent : id;
@@ -122,18 +122,19 @@ public record IssuedCredential(
     /**
      * Returns whether this credential belongs to a machine or process, as opposed to being an invitation or token.
      *
-     * <p>The holder of such a credential can get a new one with just its private key. Member lists must show all these
-     * holders, so that operators know who has access.
+     * <p>A machine or process needs only its private key to get a new credential. It therefore has access to the
+     * cluster even while it is offline, and must appear in the member lists that operators see.
      */
     public boolean isMachine() {
         return kind == Kind.MACHINE || kind == Kind.TOKEN_MACHINE || kind == Kind.PROCESS;
     }
 
     /**
-     * Returns whether this credential was issued under one of the cluster's secrets.
+     * Returns whether this credential was issued under a cluster secret that is acceptable for its kind.
      *
-     * <p>The test is stricter for a {@code PROCESS} credential, which must be unexpired and issued under the previous
-     * secret. The only purpose of such a credential is to fetch the new secret after a rotation.
+     * <p>For most kinds, any of the given secrets will do. A {@code PROCESS} credential exists only to fetch the new
+     * secret after a rotation. It must therefore have been issued under the secret just before the current one, and
+     * must not have expired.
      *
      * @param secrets the cluster's secrets, with the current secret last
      */

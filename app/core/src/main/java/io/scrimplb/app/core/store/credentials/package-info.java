@@ -1,7 +1,7 @@
 /**
- * Controls access to the cluster by tracking invitations, tokens, enrolled machines and revocations. The credential
- * table contains no secrets. It is replicated directly between load balancers, even if the configuration is stored in a
- * database.
+ * Controls access to the cluster with a table of invitations, tokens, enrolled machines and revocations. The table
+ * describes credentials but does not contain their secret parts. Load balancers always replicate it among themselves;
+ * unlike the shared configuration, it is never kept in a database.
  */
 @NullMarked
 package io.scrimplb.app.core.store.credentials;

@@ -31,11 +31,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * Replicates configuration changes to all load balancers. Confined to the store's thread.
  *
- * <p>One load balancer acts as the coordinator. The others forward their edits to it, so that two competing edits
- * cannot both succeed. The coordinator sends each change to its peers and waits for their acknowledgements.
+ * <p>One load balancer acts as the coordinator. The others forward their edits to it, so that it can reject the second
+ * of two competing edits. It sends each accepted change to its peers and waits for their acknowledgements.
  *
- * <p>If the coordinator does not respond, the forwarding load balancer commits the edit locally. Committing the same
- * revision twice is harmless.
+ * <p>If the coordinator does not respond, the forwarding load balancer does without that check and commits the edit
+ * itself. The coordinator may have committed it too, but committing the same revision twice is harmless.
  */
 final class ChangeCoordinator {
     /** How long the coordinator waits for its peers to store a change. */
@@ -219,8 +219,9 @@ final class ChangeCoordinator {
     }
 
     /**
-     * Returns the ID of the coordinator, or empty if this load balancer is the coordinator. The coordinator is the
-     * oldest load balancer that answers replication requests.
+     * Returns the ID of the coordinator, the load balancer that commits all edits, or empty if this load balancer has
+     * that role. The role belongs to the load balancer that has been in the cluster longest, skipping any that do not
+     * respond.
      */
     private Optional<String> coordinator() {
         return peers.view()
@@ -264,8 +265,9 @@ final class ChangeCoordinator {
     }
 
     /**
-     * Returns the revision to propose for an edit. Retries reuse the same revision if possible. Otherwise, an edit that
-     * was already accepted could be applied twice.
+     * Returns the revision to propose for an edit. A retry proposes the same revision as before, because the earlier
+     * attempt may have succeeded, and a new revision would apply the edit twice. A new one is prepared only if a
+     * competing change has made the old one obsolete.
      */
     private Revision revisionFor(Request request) throws StoreException {
         if (request.proposed == null || !(table.knows(request.proposed) || table.follows(request.proposed))) {
@@ -314,8 +316,9 @@ final class ChangeCoordinator {
     }
 
     /**
-     * Returns the error to report for a failed edit, normally {@code refusal}. If any attempt went unanswered, the edit
-     * may have been saved, so an "outcome unknown" error is returned instead.
+     * Returns the error to report for a refused edit. An edit can be sent more than once, and a load balancer that
+     * never answered may have saved it despite the final refusal. If there is such a load balancer, the result is an
+     * "outcome unknown" error. Otherwise it is {@code refusal}.
      */
     private static StoreException unlessInDoubt(Request request, StoreException refusal) {
         return !request.inDoubt.isEmpty()

@@ -20,11 +20,12 @@ import java.util.TreeSet;
 /**
  * The revisions of one document. Immutable.
  *
- * <p>A revision without a successor is called a head. One head is the current revision. Any other heads are conflicts.
+ * <p>A revision without a successor is called a head. Concurrent edits can produce several heads. One of them is then
+ * chosen as the current revision, and the others are reported as conflicts.
  *
- * <p>Merging two histories takes the union of their revisions, so changes may arrive in any order. If the histories
- * have diverged, {@link DocumentMerge} also adds a merge revision. This design is a state-based CRDT (Shapiro et al.,
- * 'Conflict-free Replicated Data Types', 2011).
+ * <p>Two copies of a history are combined by taking the union of their revisions, so changes may arrive in any order.
+ * If the copies have diverged, {@link DocumentMerge} also adds a merge revision. This design is a state-based CRDT
+ * (Shapiro et al., 'Conflict-free Replicated Data Types', 2011).
  */
 final class DocumentHistory {
     /** Maximum number of past revisions kept per document. */
@@ -42,7 +43,10 @@ final class DocumentHistory {
      */
     static final int MAX_FORGOTTEN = 1_000;
 
-    /** Maximum number of conflicts shown. Older conflicts remain in the history. */
+    /**
+     * Maximum number of a document's conflicting revisions that are shown to users. If there are more, the oldest are
+     * hidden but not deleted.
+     */
     static final int MAX_CONFLICTS = 20;
 
     private static final Comparator<Revision> CURRENT_FIRST = Comparator.comparing(
@@ -107,8 +111,8 @@ final class DocumentHistory {
             if (replaced.contains(revision.id())) {
                 count++;
                 chars += revision.content().map(String::length).orElse(0);
-                // Once a limit is exceeded, drop all older revisions, even if some would still fit. All load balancers
-                // then keep the same revisions.
+                // Superseded revisions are visited newest first. Drop the first one that exceeds a limit and all that
+                // follow it, so that every load balancer cuts off the history at the same point.
                 full |= count > MAX_REVISIONS || chars > MAX_CHARS;
                 if (full) {
                     continue;
@@ -186,10 +190,12 @@ final class DocumentHistory {
     }
 
     /**
-     * Returns whether revision {@code id} is still current, or has been followed only by plain edits and no merges.
+     * Returns whether revision {@code id} is the current revision, or leads to it through plain edits alone, with no
+     * merges.
      *
-     * <p>A load balancer confirms a save only if this test passes. Two concurrent revisions cannot both pass, so at
-     * most one is confirmed by a majority.
+     * <p>A save needs confirmation from a majority of load balancers, and each confirms it only if this method returns
+     * true. In any one history, that cannot hold for both of two concurrent revisions, so at most one of them gets a
+     * majority.
      */
     boolean isUncontested(String id) {
         Optional<Revision> step = Optional.of(current());
@@ -201,7 +207,10 @@ final class DocumentHistory {
         return step.isPresent();
     }
 
-    /** Returns the revision with the given id, provided that it is the current revision or an unresolved conflict. */
+    /**
+     * Returns the revision with the given id, unless a later revision has superseded it. The result is thus either the
+     * current revision or a concurrent edit whose conflict with it is still unresolved.
+     */
     Optional<Revision> head(String id) {
         return revision(id).filter(revision -> !replaced.contains(id));
     }

@@ -39,7 +39,10 @@ final class DocumentMerge {
 
     private final Side second;
 
-    /** The losing side of each merge conflict. Maps a revision to the keys where its value was overridden. */
+    /**
+     * The edits that the merge discards because of conflicts. Maps a revision to the keys for which another revision's
+     * value was chosen.
+     */
     private final Map<Revision, List<String>> lost = new LinkedHashMap<>();
 
     private DocumentMerge(DocumentHistory later, DocumentHistory earlier) {
@@ -60,8 +63,9 @@ final class DocumentMerge {
         if (!own.knows(other.current().id()) && !other.knows(own.current().id())) {
             boolean ownIsLater = Revision.PRECEDENCE.compare(own.current(), other.current()) > 0;
             DocumentMerge merge = ownIsLater ? new DocumentMerge(own, other) : new DocumentMerge(other, own);
-            // Merge only if both histories contain new edits. A history that has gained only merge revisions is simply
-            // superseded. Otherwise each merge could trigger another merge on a peer, forever.
+            // Merge only if each history has a user's edit that the other lacks. If one history's only new revisions
+            // are the results of earlier merges, let the other replace it. Merging those too would create yet another
+            // revision for the peers to merge, without end.
             if (!merge.second.edited) {
                 replaced.add(merge.second.current.id());
             } else if (!merge.first.edited) {
@@ -126,9 +130,9 @@ final class DocumentMerge {
         }
         boolean oneWins = Revision.PRECEDENCE.compare(oneWriter.get(), otherWriter.get()) > 0;
         Revision loser = oneWins ? otherWriter.get() : oneWriter.get();
-        // File the conflict under a revision that contains the whole losing value. Prefer the revision that last wrote
-        // the value, since that choice is independent of merge order. A value merged from several edits may be
-        // incomplete in that revision. In that case, use the losing side's current revision.
+        // Record the conflict with a revision from which the discarded value can be recovered. The revision that last
+        // wrote the value is best, because every load balancer picks the same one. But if the value was merged from
+        // several edits, that revision has only part of it, so use the losing history's current revision.
         boolean hasValue = json(loser).at(key).equals(oneWins ? other : one);
         lost.computeIfAbsent(hasValue ? loser : (oneWins ? second : first).current, any -> new ArrayList<>())
                 .add(key);

@@ -113,13 +113,13 @@ final class DocumentTable {
     /**
      * Creates the revision for an edit without committing it.
      *
-     * <p>Even a no-op edit gets a new revision, because it must override earlier changes that are still on their way
-     * from other load balancers.
+     * <p>An edit that leaves the content unchanged normally still gets a new revision. Another load balancer may have
+     * made an earlier change that has not arrived here yet, and the edit must override that change.
      *
-     * <p>Repeated no-op edits share one revision, provided that all load balancers are connected. This keeps a script
-     * from flooding the history.
+     * <p>There is one exception, which keeps a script from flooding the history. The current revision is reused if it
+     * was created by an identical no-op edit and all load balancers are connected.
      *
-     * @return the new revision, or the current revision if no new one is needed
+     * @return the new revision, or the current revision if it is reused
      */
     Revision prepare(Edit edit, Roster roster) throws StoreException {
         Optional<DocumentHistory> history = history(edit.key());
@@ -195,17 +195,19 @@ final class DocumentTable {
     }
 
     /**
-     * Adds a revision that another load balancer has already committed. Requires that {@link #follows} returns true for
-     * the revision. The result of {@code current()} does not change until the next refresh.
+     * Adds a revision that another load balancer has already committed. The caller must first check with {@link
+     * #follows} that no merge is needed. The revision becomes visible through {@code current()} only after the next
+     * refresh.
      */
     void append(Revision revision) {
         use(extended(revision));
     }
 
     /**
-     * Checks that a revision was written to disk and was not merged with a concurrent change.
+     * Checks whether this load balancer can confirm that it has saved a revision as submitted. It cannot if writing to
+     * disk failed, or if the revision had to be merged with a concurrent change.
      *
-     * @return the reason why the revision cannot be confirmed as saved, or empty if the check passes
+     * @return the reason for not confirming, or empty if there is none
      */
     Optional<String> objection(Revision revision) {
         boolean uncontested = history(revision.key())
@@ -223,8 +225,9 @@ final class DocumentTable {
     }
 
     /**
-     * Returns whether {@code revision} can be added without a merge. One of its parents must be the document's current
-     * revision. Any other parent must be an unresolved conflict.
+     * Returns whether {@code revision} can be added without a merge. This requires the document's current revision to
+     * be one of its parents. A revision that resolves conflicts also has the conflicting revisions as parents, and
+     * those must still be unresolved here.
      */
     boolean follows(Revision revision) {
         List<String> parents = revision.parents();
@@ -267,10 +270,13 @@ final class DocumentTable {
     }
 
     /**
-     * Merges a peer's history. The result is used even if it cannot be written to disk yet. {@link #current} is not
-     * updated until the next {@link #refresh}, because histories often arrive in bursts.
+     * Merges a peer's history of a document into ours. The merged history is kept in memory even if writing it to disk
+     * fails.
      *
-     * @return whether the history contained anything new
+     * <p>Call {@link #refresh} afterwards to update {@link #current}. That is a separate step so that one refresh can
+     * cover many merges.
+     *
+     * @return whether the peer's history contained anything new
      */
     boolean merge(DocumentHistory other) {
         DocumentHistory before = histories.get(other.key());
@@ -283,8 +289,8 @@ final class DocumentTable {
     }
 
     /**
-     * Returns false if the merge introduced a new validation problem. Two changes can each be valid, yet contradict
-     * each other. Merging them would produce settings that load balancers ignore.
+     * Returns false if the merged revision has a validation problem that neither of its two inputs had. This happens
+     * when two changes are each valid but contradict each other.
      */
     private boolean isValid(Revision merged, DocumentHistory one, DocumentHistory other) {
         List<String> problems = new ArrayList<>(rules.problems(Configuration.EMPTY.with(merged)));

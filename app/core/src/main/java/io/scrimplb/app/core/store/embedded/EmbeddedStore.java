@@ -38,8 +38,8 @@ import org.slf4j.LoggerFactory;
 public final class EmbeddedStore implements ConfigStore {
 
     /**
-     * The timeout for {@link #save}. Only a hung disk should trigger this timeout, because the wait for a coordinator
-     * ends after eight seconds.
+     * The overall timeout for {@link #save}. A save waits for the coordinating load balancer and for the disk. The
+     * first wait has its own limit of eight seconds, so this timeout should expire only if the disk hangs.
      */
     private static final long SAVE_SECONDS = 15;
 
@@ -78,8 +78,8 @@ public final class EmbeddedStore implements ConfigStore {
     }
 
     /**
-     * Reads the configuration from disk. Edits are postponed until this load balancer knows which other members are in
-     * the cluster.
+     * Loads the configuration from disk and makes it available for reading. Any edits submitted at this stage wait
+     * until this load balancer has learned who else is in the cluster.
      */
     @Override
     public void open(FeatureContext context) throws StartException {

@@ -87,8 +87,8 @@ final class RevisionCodec {
     static String write(DocumentHistory history) {
         List<Revision> revisions = history.revisions();
         StringBuilder text = new StringBuilder();
-        // Write the IDs of replaced revisions on the first line. Skip an ID if a later line names it as a parent,
-        // because a parent is already known to be replaced.
+        // The first line lists the IDs of replaced revisions. Every revision replaces its parents, so omit the IDs that
+        // appear as parents on the following lines.
         Set<String> parents = new HashSet<>();
         revisions.forEach(revision -> parents.addAll(revision.parents()));
         List<String> forgotten =
@@ -113,7 +113,8 @@ final class RevisionCodec {
         }
         Optional<DocumentHistory> history = DocumentHistory.of(key, revisions, replaced);
         if (history.isEmpty()) {
-            // The current revision was lost, so fall back to the newest remaining revision.
+            // All readable revisions are marked as replaced, so the current one must have been lost. Ignore the marks,
+            // which makes the newest remaining revision current.
             history = DocumentHistory.of(key, revisions, List.of());
         }
         return new Read(history, damaged);

@@ -17,16 +17,16 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * This load balancer's copy of the shared configuration, stored as a replicated table of document histories. New
- * revisions go through the {@link ChangeCoordinator}.
+ * This load balancer's copy of the shared configuration. Each document is replicated to the other load balancers
+ * together with its revision history. Edits are carried out by the {@link ChangeCoordinator}.
  *
- * <p>This class uses only the worker's clock and thread. After {@link #open}, all methods except {@link #table} must be
- * called on the worker.
+ * <p>After {@link #open}, all methods except {@link #table} must be called on the thread of the worker passed to the
+ * constructor.
  */
 final class SharedDocuments implements TableStorage<DocumentHistory> {
     /**
-     * Defines the replicated table of document histories. The timeout is needed because a peer may never answer: it may
-     * be hung, or may keep its configuration in a database.
+     * Defines the replicated table of document histories. The timeout is needed because a peer may never answer. It may
+     * be hung, or it may not have this table because it keeps its configuration in a database.
      */
     static final TableDefinition<DocumentHistory> DEFINITION = TableDefinition.of(
                     "config", RevisionCodec.HISTORIES, history -> history.key().toString(), DocumentHistory::digest)
@@ -34,14 +34,15 @@ final class SharedDocuments implements TableStorage<DocumentHistory> {
             .withTimeout(Duration.ofSeconds(10));
 
     /**
-     * Number of changed documents at which the local configuration counts as badly out of date. If a new peer's changes
-     * reach this number, this load balancer reports "not ready" until it has fetched them all.
+     * When this load balancer first meets a peer, it fetches the documents that differ. Once it has received this many,
+     * it considers its configuration badly out of date, and reports "not ready" until the fetch is complete.
      */
     static final int FAR_BEHIND = 16;
 
     /**
-     * How long to wait at startup for a majority of the known load balancers. After that, the local copy of the
-     * configuration is used. The wait is long enough for load balancers that start together to find each other.
+     * How long a starting load balancer waits to reach a majority of the known load balancers, which may have a newer
+     * configuration. If the time runs out, it proceeds with its own copy. The wait is long enough for load balancers
+     * that start together to find each other.
      */
     static final long MEETING_MILLIS = 3_000;
 
@@ -146,8 +147,8 @@ final class SharedDocuments implements TableStorage<DocumentHistory> {
 
     private void tick() {
         if (mergedSinceTick) {
-            // Merging a peer's history may have created a new revision that exists only here. Start a comparison so
-            // that the peers fetch it.
+            // Merging a peer's changes with ours may have created a revision that no peer has. Synchronize with the
+            // peers now, so that they notice the difference and fetch it.
             mergedSinceTick = false;
             replicated.compareNow();
         }

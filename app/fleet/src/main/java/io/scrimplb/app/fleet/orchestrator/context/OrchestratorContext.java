@@ -18,10 +18,10 @@ import java.util.function.Supplier;
 /**
  * Gives the orchestrator access to the rest of the load balancer. All components are thread-safe.
  *
- * @param cluster supplies the cluster membership, including backends. It is not called before startup
+ * @param cluster supplies the cluster membership; called only once the load balancer has started
  * @param leaveOutOfDns temporarily removes a load balancer from DNS, given its ID and a duration
- * @param divideChecks divides the health checks among members; see {@link
- *     io.scrimplb.app.routing.health.SharedHealthChecks#follow}
+ * @param divideChecks redistributes the work of health checking, given the IDs of all orchestrators and of the active
+ *     ones; see {@link io.scrimplb.app.routing.health.SharedHealthChecks#follow}
  */
 public record OrchestratorContext(
         Peers peers,

@@ -141,8 +141,8 @@ final class CertificateMonitor {
                     X509Certificate leaf = probe.shown(new InetSocketAddress(host, name.port()), name.example());
                     fault(leaf, name.host()).ifPresent(fault -> faults.add(name + ": " + fault));
                 } catch (IOException | RuntimeException e) {
-                    // Do not alert the operator about a failed connection. A firewall may block the orchestrator while
-                    // still admitting clients.
+                    // Do not alert the operator just because this probe could not connect. The load balancer may be
+                    // serving clients normally behind a firewall that blocks this machine.
                     failed.add(name.port());
                     log.debug("no certificate for {} from {}: {}", name, host, e.toString());
                 }

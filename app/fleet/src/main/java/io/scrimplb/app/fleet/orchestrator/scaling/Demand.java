@@ -70,8 +70,9 @@ record Demand(Kind kind, String reason) {
     }
 
     /**
-     * Returns whether removing a machine would push the remaining machines above the scale-up threshold. Returns false
-     * for latency, memory and custom queries, whose values cannot be predicted from the number of machines.
+     * Returns whether removing a machine would raise the rule's metric so much that a machine would be added again. The
+     * prediction spreads the same load over one machine fewer. Latency, memory and custom queries cannot be predicted
+     * that way, so for them the result is always false.
      */
     private static boolean wouldReturn(Rule rule, double value, int serving) {
         boolean divided = rule.metric()

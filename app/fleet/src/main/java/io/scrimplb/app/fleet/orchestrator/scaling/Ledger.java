@@ -14,11 +14,11 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The persistent record of the machines that the orchestrator has provisioned. The orchestrator never removes any other
- * machine.
+ * The persistent record of the machines that the orchestrator has provisioned. These are the only machines that it may
+ * remove.
  *
- * <p>A new master orchestrator inherits the ledger and restarts all timers. The ledger has no timestamps, because
- * clocks may differ between hosts.
+ * <p>When another host becomes the master orchestrator, it inherits the ledger. Clocks may differ between hosts, so the
+ * ledger has no timestamps, and the new master starts all delays and timeouts afresh.
  *
  * @param machines the machines, oldest first. The JSON field is mandatory, so that a damaged ledger does not look empty
  * @param failures the number of consecutive provisioning failures in each group
@@ -32,8 +32,8 @@ record Ledger(
     static final Ledger EMPTY = new Ledger(new Version(0, 0), List.of(), Map.of(), Set.of());
 
     /**
-     * These two limits keep a ledger small enough for one cluster message. When encoded, a machine entry has 130
-     * characters and a load balancer entry has 120.
+     * Maximum number of machines in a ledger. Together with {@code MAX_BALANCERS}, it keeps the encoded ledger within
+     * one cluster message, at 130 characters per machine and 120 per load balancer.
      */
     static final int MAX_MACHINES = 250;
 
@@ -64,8 +64,8 @@ record Ledger(
 
     enum State {
         /**
-         * The orchestrator has decided to create the machine. The create request may or may not have reached the
-         * provider, and is never sent again.
+         * The orchestrator has decided to create the machine. This state does not tell whether the provider has
+         * received the request. The request is therefore never repeated, since that could create a second machine.
          */
         ORDERED,
         RUNNING,
@@ -76,8 +76,8 @@ record Ledger(
         /** The removal request is retried until the provider confirms it. */
         REMOVING,
         /**
-         * The provider has confirmed that the machine does not exist. The removal is repeated later, in case our
-         * original request to create the machine is still pending.
+         * The provider has confirmed that the machine does not exist. The machine could still appear if the provider
+         * processes our original create request late, so the removal request is sent again after a while.
          */
         REMOVED
     }

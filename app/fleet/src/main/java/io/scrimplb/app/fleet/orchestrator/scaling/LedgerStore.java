@@ -9,11 +9,12 @@ import java.util.Optional;
  */
 interface LedgerStore {
     /**
-     * Returns the ledger, or empty if this orchestrator must not act now. To act, the orchestrator needs the right to
-     * change the ledger, and all proposed changes must be stored durably.
+     * Returns the ledger, which lists the provisioned machines. Returns empty if this orchestrator may not write to the
+     * ledger, or if a change it has proposed is not yet stored durably. In that case it must not add or remove
+     * machines.
      *
-     * <p>The ledger's version contains a term number, which identifies the current master. Pass this number to the
-     * machine provider, so that the provider can reject late calls from a former master.
+     * <p>The ledger's version contains a term number, which identifies the current master orchestrator. Pass this
+     * number to the machine provider, so that the provider can reject late calls from a former master.
      */
     Optional<Ledger> held();
 

@@ -47,8 +47,8 @@ final class LoadCollector {
     }
 
     /**
-     * Collects the current load of the given members. Load balancers are sent a request. Backends need no request,
-     * because they report their load on their own.
+     * Collects the current load of the given members. For a load balancer, this asks for a report. Backends send
+     * reports without being asked, so for a backend this uses the latest one.
      *
      * @param share the members that this orchestrator is responsible for monitoring
      */

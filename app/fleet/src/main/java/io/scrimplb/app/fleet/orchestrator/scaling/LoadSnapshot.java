@@ -40,8 +40,9 @@ record LoadSnapshot(
     }
 
     /**
-     * Returns the members of a scaling group. A load balancer that has sent no load report is included. Otherwise, a
-     * missing report would make the group look too small and cause a new machine to be ordered.
+     * Returns the members of a scaling group: either those that host its application, or the load balancers that serve
+     * clients. A load balancer is assumed to serve clients unless its load report says otherwise, so that a missing
+     * report does not cause a replacement machine to be ordered.
      */
     List<Member> membersOf(Group group) {
         if (group.application().isPresent()) {
@@ -71,7 +72,8 @@ record LoadSnapshot(
     /**
      * A measurement for a whole group of machines, such as their average CPU usage.
      *
-     * @param number the value. Missing measurements count as 0, so that they never cause a machine to be ordered
+     * @param number the value. A member that has not reported counts as idle, so that missing data cannot make the
+     *     group scale up
      * @param complete whether all members have reported a measurement
      */
     record Value(double number, boolean complete) {}
@@ -99,8 +101,8 @@ record LoadSnapshot(
         if (known.length == 0 || serving.isEmpty()) {
             return Optional.empty();
         }
-        // A load balancer that has sent no load report may still be very busy, so its silence makes the result
-        // incomplete.
+        // When measuring the load balancers themselves, count those that have sent no report. Their load is unknown and
+        // could be high, so the result is marked as incomplete if there are any.
         long silent = group.application().isPresent()
                 ? 0
                 : loadBalancers().filter(member -> report(member).isEmpty()).count();

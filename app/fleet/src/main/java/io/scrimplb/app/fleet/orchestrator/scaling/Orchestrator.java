@@ -47,8 +47,9 @@ public final class Orchestrator implements AutoCloseable {
     private static final Duration CLOSE_LIMIT = Duration.ofSeconds(1);
 
     /**
-     * How long a departing load balancer stays excluded from DNS after each exclusion request. The master repeats the
-     * request every second, so this only has to bridge a master failover.
+     * How long a request to exclude a departing load balancer from DNS remains in effect. The master orchestrator
+     * renews the request every second. If the master fails, the last request must stay in effect until a new master
+     * takes over.
      */
     private static final Duration OUT_OF_DNS = Duration.ofMinutes(1);
 
@@ -80,7 +81,8 @@ public final class Orchestrator implements AutoCloseable {
 
     /**
      * @param all the configuration, which must have an {@code orchestrator} section
-     * @param self this member's ID. The orchestrator becomes inactive if the ID changes
+     * @param self the current cluster member ID of this process. If the process later rejoins the cluster under a new
+     *     ID, this orchestrator becomes inactive
      * @throws IOException if the ledger file in the state directory cannot be read; the message is one line
      */
     public Orchestrator(ScrimpConfig all, String self, OrchestratorContext context, OrchestratorAgent agent)
@@ -162,7 +164,8 @@ public final class Orchestrator implements AutoCloseable {
         boolean fresh = roles.isMaster() && !master;
         master = roles.isMaster();
         Set<String> orchestrators = roles.orchestrators();
-        // Send heartbeats less often to load balancers that are not known to run an orchestrator.
+        // Send every heartbeat to the other orchestrators. Once the roles have settled, the remaining load balancers
+        // get only one per round, in case they run an orchestrator that we have not heard from.
         topics.heartbeats.send(
                 peers.otherIds().stream()
                         .filter(id -> round || !roles.isSettled() || orchestrators.contains(id))
@@ -237,8 +240,8 @@ public final class Orchestrator implements AutoCloseable {
                 worker.execute(() -> controller.finished(outcome));
             });
         });
-        // Drop the machines being removed from the roster. Otherwise, configuration changes and drains would wait in
-        // vain for their confirmation.
+        // Configuration changes and drains wait for a confirmation from each load balancer in the roster. A machine
+        // that is being deleted will never confirm, so take it out of the roster.
         controller.ledger().machines().stream()
                 .filter(machine -> machine.state().compareTo(State.REMOVING) >= 0 && !config.dryRun())
                 .forEach(machine -> context.roster().forget(machine.name()));
@@ -320,8 +323,9 @@ public final class Orchestrator implements AutoCloseable {
     }
 
     /**
-     * Tells the master orchestrator to proceed without waiting for unreachable load balancers or for its predecessor's
-     * list of machines. Does nothing on other orchestrators.
+     * Makes the master orchestrator stop waiting for absent members. Scaling can be held up because too many load
+     * balancers are unreachable, or because the previous master's list of machines has not arrived. This method ends
+     * both waits. It does nothing unless this orchestrator is the master.
      *
      * @return whether this orchestrator is the master
      */
@@ -337,8 +341,9 @@ public final class Orchestrator implements AutoCloseable {
     }
 
     /**
-     * Stops the orchestrator. Any call to the hosting provider is left running. The machine in that call is already
-     * recorded, so the next master can follow up.
+     * Stops the orchestrator, without cancelling a pending request to the hosting provider to create or remove a
+     * machine. Such a request is recorded before it is sent, so the orchestrator that takes over will know about the
+     * machine.
      */
     @Override
     public void close() {

@@ -23,8 +23,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Responds to orchestrator requests by reporting load and host names and by draining machines. Runs on any load
- * balancer, even without an {@code orchestrator} section. Thread-safe.
+ * Handles the requests that an orchestrator sends to this load balancer: to report its load, to list the host names it
+ * serves, and to drain machines. The orchestrator may run elsewhere, so this agent is active even if the local
+ * configuration has no {@code orchestrator} section. Thread-safe.
  */
 public final class OrchestratorAgent {
 

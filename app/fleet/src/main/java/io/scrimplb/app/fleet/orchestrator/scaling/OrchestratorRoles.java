@@ -29,9 +29,15 @@ final class OrchestratorRoles {
 
     /** An orchestrator's priority for becoming the master, from highest to lowest. */
     enum Rank {
-        /** The configured {@code primary}, after it has taken charge of ordering machines. */
+        /**
+         * An orchestrator that is configured as {@code primary} and has already taken over the creation and removal of
+         * machines.
+         */
         WRITER,
-        /** The configured {@code primary}, before it has taken charge of ordering machines. */
+        /**
+         * An orchestrator that is configured as {@code primary}, but has not yet taken over the creation and removal of
+         * machines.
+         */
         PRIMARY,
         OTHER
     }

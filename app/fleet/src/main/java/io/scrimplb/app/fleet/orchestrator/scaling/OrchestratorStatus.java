@@ -155,7 +155,8 @@ final class OrchestratorStatus {
     }
 
     /**
-     * Returns the desired group size. The rules change the size by one machine at a time, within the group's limits.
+     * Returns the desired number of machines in a group. This is {@code present}, plus or minus one if the demand calls
+     * for it, clamped to the group's minimum and maximum.
      */
     static int wanted(Group group, int present, Demand.Kind demand) {
         int step = switch (demand) {

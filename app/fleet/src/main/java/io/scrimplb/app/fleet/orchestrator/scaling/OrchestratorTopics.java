@@ -60,8 +60,8 @@ public final class OrchestratorTopics {
             new Question<>(LOAD_REQUEST, STRINGS, Codec.of(LoadReport.class)).withResendInterval(Duration.ZERO);
 
     /**
-     * Asks a load balancer for the host names that it serves. A load balancer does not answer until it is ready. An
-     * unanswered request is not resent, because the {@link CertificateMonitor} does its own retries.
+     * Asks a load balancer for the host names that it serves. One that is not yet ready does not answer. Retrying is
+     * left to the {@link CertificateMonitor}, so automatic resending is disabled.
      */
     static final Question<String, ServedName.Listing> NAMES = new Question<>(
                     NAMES_REQUEST, Codec.TEXT, Codec.of(ServedName.Listing.class))

@@ -9,12 +9,12 @@ import java.util.Optional;
 import java.util.function.LongSupplier;
 
 /**
- * Stores the ledger on the primary orchestrator's disk. Used in clusters without a database. The ledger lists the
- * machines that have been ordered from providers. Not thread-safe.
+ * Stores the ledger, the list of machines ordered from providers, on the primary orchestrator's disk. Used in clusters
+ * without a database. Not thread-safe.
  *
- * <p>The other orchestrators keep replicas, which may be missing a recently ordered machine. A new primary therefore
- * gives such machines time to join before it starts scaling. The new primary also merges the replicas into its ledger.
- * Merging never repeats an order.
+ * <p>The other orchestrators keep replicas, which may lack the latest orders. When one of them becomes the primary, it
+ * therefore postpones scaling until any such machines have had time to boot and join the cluster. It also adds the
+ * machines listed in the other replicas to its ledger, without ordering them again.
  */
 final class PrimaryLedgerStore implements LedgerStore {
     /**
@@ -55,8 +55,8 @@ final class PrimaryLedgerStore implements LedgerStore {
 
     /**
      * @param name the name of this member
-     * @param epochMillis the wall clock. Term numbers are derived from it, so they keep increasing even if all ledgers
-     *     are lost
+     * @param epochMillis the wall clock. Each new writer of the ledger needs a higher term number than its
+     *     predecessors. Basing the number on the time achieves this even if all records of earlier terms are lost
      */
     PrimaryLedgerStore(
             OrchestratorConfig config,
@@ -68,7 +68,7 @@ final class PrimaryLedgerStore implements LedgerStore {
         this.roles = roles;
         this.disk = disk;
         this.epochMillis = epochMillis;
-        // The "primary" setting may be omitted only in a dry run. This orchestrator then acts as the primary.
+        // If the configuration names no primary, which is allowed only in a dry run, this orchestrator takes that role.
         this.primaryName = config.primary().orElse(name);
         this.primary = primaryName.equals(name);
         this.waitMillis = config.groups().stream()
@@ -109,13 +109,14 @@ final class PrimaryLedgerStore implements LedgerStore {
     }
 
     /**
-     * Decides whether this orchestrator may now change the list of ordered machines, and saves any changes to disk. May
-     * block. Call this after {@code OrchestratorRoles.tick} has determined the master.
+     * Decides whether this orchestrator may now write to the ledger, which records the machines that have been ordered.
+     * Then saves any changes to disk, which may block. Only the elected master may write, so call {@code
+     * OrchestratorRoles.tick} first to bring the election up to date.
      */
     void tick(long now) {
         if (!primary || !roles.isMaster()) {
-            // After a network partition, two orchestrators may both consider themselves the ledger's writer. Step down
-            // if another orchestrator is the master.
+            // Give up the right to write the ledger if another orchestrator has been elected master, but keep it while
+            // there is no master. This leaves a single writer after a network partition in which each side had its own.
             writer &= roles.master().isEmpty();
             term = 0;
             waitingSince = now;

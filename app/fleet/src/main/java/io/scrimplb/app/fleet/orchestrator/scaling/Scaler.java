@@ -43,12 +43,15 @@ final class Scaler {
     private static final long GAP_MILLIS = 5_000;
 
     /**
-     * One second of normal load cancels out three seconds of high load. This keeps occasional spikes from triggering a
-     * scale-up.
+     * A machine is added once enough time under high load has accumulated. Each second of normal load subtracts this
+     * many seconds from that total, so that occasional spikes never add up.
      */
     private static final int PAUSE_WEIGHT = 3;
 
-    /** How long to keep warning that a machine could not be created, once the machine is no longer needed. */
+    /**
+     * If a machine could not be created and the need for it then passes, the warning about the failure expires after
+     * this time.
+     */
     private static final long UNWANTED_MILLIS = 3_600_000;
 
     /**
@@ -192,8 +195,9 @@ final class Scaler {
         removalTried.keySet().retainAll(own);
         List<Member> present = new ArrayList<>(members);
         for (Machine machine : own) {
-            // Reset the timer that removes missing machines. Do so if the machine is present, or if we cannot tell:
-            // after a pause, or while most load balancers are unreachable.
+            // A machine is removed if it stays absent from the cluster for too long. Restart its timer if it is
+            // present. Also restart it if our view is unreliable, because our last check was too long ago or we cannot
+            // reach most load balancers.
             if (gap || !seesMost || (machine.state() == State.RUNNING && isPresent(machine, members))) {
                 since.remove(machine);
             }

@@ -36,8 +36,9 @@ final class ScalingController {
     private final Map<String, Scaler> scalers = new LinkedHashMap<>();
     private final Map<String, Long> balancersSeen = new HashMap<>();
     /**
-     * Each group's demand for machines while scaling is suspended, for example during a database outage. For display
-     * only. The scalers must not see these values, or they could later order machines for a peak that has passed.
+     * Each group's demand for machines while scaling is suspended, for example during a database outage. It is only
+     * displayed, and is deliberately tracked outside the scalers. If they recorded a peak during the suspension, they
+     * could order machines for it when scaling resumes, after the peak has passed.
      */
     private final Map<String, Demand> watched = new LinkedHashMap<>();
 
@@ -61,8 +62,9 @@ final class ScalingController {
     }
 
     /**
-     * Performs the next scaling step. Called by the master orchestrator at each heartbeat. A decision takes effect in a
-     * later tick, after it has been saved in the ledger.
+     * Performs the next scaling step. Called by the master orchestrator at each heartbeat. A decision to create or
+     * remove a machine must be saved in the ledger before it is carried out, so one call makes the decision and a later
+     * call returns it.
      *
      * @return a request to create or remove a machine, if any. Send it to the provider immediately, and pass the result
      *     to {@link #finished}
@@ -101,10 +103,11 @@ final class ScalingController {
     }
 
     /**
-     * Returns whether {@code step} orders a machine that is already listed in the ledger.
+     * Returns whether {@code step} is an order for a machine that has been recorded in the ledger. An order is always
+     * recorded first, and sent to the provider afterwards.
      *
-     * <p>We must send such an order to the provider even if the master has changed in the meantime. No other
-     * orchestrator will, because they treat listed machines as already ordered.
+     * <p>We must send it even if the master changed between those two actions. Other orchestrators never will, because
+     * they assume that a recorded order has been sent.
      */
     private boolean isUnsentOrder(Scaler.Step step) {
         return step.call()
@@ -160,10 +163,11 @@ final class ScalingController {
     }
 
     /**
-     * Excludes the currently unreachable load balancers from future majority checks. Called at an operator's request.
+     * Handles an operator's request to stop counting the currently unreachable load balancers as part of the cluster.
+     * The remaining load balancers can then form the majority that scaling requires.
      *
-     * <p>If the ledger cannot be written now, the request is dropped rather than postponed, because different load
-     * balancers might be unreachable later.
+     * <p>The change has to be saved in the ledger. If the ledger is unavailable, the request is dropped, because
+     * applying it later might exclude load balancers that the operator did not mean.
      */
     void forgetAbsent() {
         forget = true;

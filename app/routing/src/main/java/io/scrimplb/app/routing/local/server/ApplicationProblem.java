@@ -33,7 +33,10 @@ public final class ApplicationProblem {
         this.limiter = new LogLimiter(log, "problems of application " + application, 1, Duration.ofMinutes(1));
     }
 
-    /** Records {@code found} as this application's current problem, unless the application is stopped deliberately. */
+    /**
+     * Replaces the application's current problem with {@code found}. Does nothing while the application has been
+     * stopped on purpose, since failures are then expected.
+     */
     public void set(Problem found) {
         Problem problem = found.withSubject(Subject.application(application));
         if (held.getAsBoolean() || present.equals(Optional.of(problem))) {

@@ -29,20 +29,26 @@ import org.jspecify.annotations.Nullable;
  * Runs blocking file system calls on behalf of event loops. Queues share no threads, so a disk that hangs affects only
  * the queues that use it. Threads start on demand and end when idle, so a queue does not need to be closed.
  *
- * <p>Clients take turns, and tasks may run concurrently. To order two tasks, submit the second from the callback of the
- * first. Thread-safe; the lock is never held while a task runs.
+ * <p>Waiting tasks are grouped by the HTTP client that caused them, and a free thread picks from these groups in
+ * round-robin order.
+ *
+ * <p>There is more than one thread, so any two tasks may overlap. To run them in sequence, submit the second from the
+ * callback of the first. Thread-safe; the lock is never held while a task runs.
  */
 public final class DiskQueue implements Executor {
     /** How long a request waits for one task. This is enough for a sleeping hard disk to spin up. */
     public static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     /**
-     * Maximum number of threads per queue. Two are enough to keep one slow task from delaying all others. The number is
-     * small because a hung disk blocks every thread of the queue.
+     * Maximum number of threads per queue. A second thread keeps one slow task from delaying all others. Further
+     * threads would only add to the number that get stuck when a disk hangs.
      */
     static final int MAX_THREADS = 2;
 
-    /** Maximum number of waiting tasks. The proxy's memory budget already covers the requests that submitted them. */
+    /**
+     * Maximum number of waiting tasks. The limit can be generous, because the proxy separately limits the memory used
+     * by the requests that wait for these tasks.
+     */
     static final int MAX_WAITING = 4096;
 
     static final int MAX_WAITING_PER_CLIENT = MAX_WAITING / 4;
@@ -85,7 +91,10 @@ public final class DiskQueue implements Executor {
 
     /** A task that has been submitted. */
     public interface Ticket {
-        /** Makes the task fail without running, unless it has already started. */
+        /**
+         * If the task is still waiting, removes it from the queue and reports it as failed. A task that has started is
+         * not affected.
+         */
         void cancel();
     }
 
@@ -129,11 +138,14 @@ public final class DiskQueue implements Executor {
     }
 
     /**
-     * Runs {@code work} on a disk thread. Must be called on the call's event loop.
+     * Runs {@code work} on a disk thread for the request that {@code call} represents. Must be invoked on that
+     * request's event loop.
      *
-     * <p>Exactly one of the callbacks runs, through {@code call.execute} and never while {@code work} is running. It
-     * also runs if the call has closed, so that it can free resources. If the work is not finished within the timeout,
-     * the queue itself answers the call with 503. If the event loop has shut down, the queue frees the result.
+     * <p>As long as the event loop is alive, exactly one of {@code done} and {@code failed} runs, through {@code
+     * call.execute} and never while {@code work} is running. This holds even if the request has ended, so that the
+     * callback can free resources. If the event loop has shut down, the queue frees the result instead.
+     *
+     * <p>If the work is not finished within the timeout, the queue answers the request with 503.
      *
      * @param failed receives an {@link UnavailableException} if the work was never started
      */
@@ -157,8 +169,8 @@ public final class DiskQueue implements Executor {
     }
 
     /**
-     * Runs a background task, which takes turns with the clients' tasks. The task is never refused, so the caller must
-     * limit the number of such tasks.
+     * Queues a background task. The queue serves clients in round-robin order, and all background tasks together count
+     * as one client. The queue's size limits do not apply, so the caller must limit the number of such tasks.
      */
     public void executeInTurn(Runnable step) {
         add(BACKGROUND, step);
@@ -203,7 +215,8 @@ public final class DiskQueue implements Executor {
                 thread.start();
                 threads++;
             } catch (OutOfMemoryError noMoreThreads) {
-                // The task stays in the queue until another thread takes it or it times out.
+                // The system cannot start another thread. The task is not lost: it stays in the queue until some other
+                // thread runs it or it times out.
                 bugs.add(new IllegalStateException("cannot start a thread for the disk", noMoreThreads));
             }
         }
@@ -226,7 +239,8 @@ public final class DiskQueue implements Executor {
             try {
                 task.run();
             } catch (RuntimeException | Error e) {
-                // Keep the thread alive. If it died here, it would be counted as hung forever.
+                // Do not let the exception end the thread. Its entry in busySinceNanos would never be removed, and the
+                // disk would appear to be stalled forever.
                 bugs.add(e);
             }
         }

@@ -7,8 +7,8 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * Detects paths that are hidden by systemd's {@code ProtectHome} option. The option blocks access to {@code /home}
- * regardless of file permissions. It is enabled in the Debian package.
+ * Detects paths that this process cannot access because of systemd's {@code ProtectHome} option, which blocks {@code
+ * /home} regardless of file permissions. Scrimp's Debian package enables that option.
  */
 public final class HiddenHomes {
     private static final Path HOMES = Path.of("/home");

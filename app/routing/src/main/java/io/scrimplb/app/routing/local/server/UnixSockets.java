@@ -73,8 +73,9 @@ public final class UnixSockets {
         if (reachesEngine) {
             refuseLinkToEngine(socket, real, engines);
             if (real.equals(base)) {
-                // The socket is not inside an allowed directory, so check its entire path for symlinks. Any link could
-                // lead to the container engine's socket.
+                // The symlink check normally covers only the part of the path below an allowed directory. No such
+                // directory applies here, so check the entire path. Any link could lead to the container engine's
+                // socket.
                 base = Objects.requireNonNull(real.getRoot());
             }
         }
@@ -142,18 +143,18 @@ public final class UnixSockets {
     }
 
     /**
-     * Verifies that the socket's path contained no symlink while we connected.
+     * Verifies, after connecting, that no part of the socket's path was a symlink at the time of the connection.
      *
-     * <p>An attacker could swap in a link and then restore the original file. That would update the ctime of both the
-     * file and its directory, which this method detects. Walking upward from the socket also catches swaps made during
-     * the check.
+     * <p>An attacker could briefly replace a file with a link and then restore the file. That would update the ctime of
+     * both the file and its directory, so this method fails if both are recent. Each file is examined before its
+     * directory, which also catches a swap made during the check.
      */
     private static void requireUnchanged(Path real, Path base, Instant since) throws IOException {
         boolean changedBelow = false;
         for (Path at = real; at != null && at.startsWith(base); at = at.getParent()) {
             Map<String, Object> file = Files.readAttributes(at, "unix:ctime,isSymbolicLink", LinkOption.NOFOLLOW_LINKS);
             Instant time = ((FileTime) Objects.requireNonNull(file.get("ctime"))).toInstant();
-            // Ignore future timestamps. They only mean that the clock has been set back.
+            // A ctime in the future is not a recent change. It dates from before the system clock was set back.
             boolean changed = time.isAfter(since.minus(CLOCK_TOLERANCE))
                     && time.isBefore(Instant.now().plus(CLOCK_TOLERANCE));
             if ((changed && changedBelow) || Objects.equals(file.get("isSymbolicLink"), true)) {
@@ -164,11 +165,12 @@ public final class UnixSockets {
     }
 
     /**
-     * Schedules a retry if {@link #connect} failed because a file in the socket's path had just changed. Such a change
-     * looks like a symlink attack, but is often just a restart. Retries stop after about two seconds.
+     * Schedules a retry if {@link #connect} failed because a file in the socket's path had just changed. Connecting is
+     * refused in that case to prevent symlink attacks, but often the application has merely restarted and recreated its
+     * socket. Retries stop after about two seconds.
      *
      * @param retries the number of retries so far
-     * @return false if the failure is final
+     * @return true if a retry was scheduled
      */
     public static boolean retry(IOException cause, int retries, EventLoop loop, Runnable attempt) {
         if (retries >= MAX_RETRIES || !isChanging(cause)) {
@@ -189,8 +191,8 @@ public final class UnixSockets {
     }
 
     /**
-     * Returns a problem if the socket is missing or may not be used. It does not connect, because the application would see
-     * the connection.
+     * Returns a problem if the socket file is missing or this process is not allowed to use it. Only the file is
+     * inspected, to avoid disturbing the application with test connections.
      */
     public static Optional<Problem> check(Path socket, AllowedDirs allowed) {
         try {

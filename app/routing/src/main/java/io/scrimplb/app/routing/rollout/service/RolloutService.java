@@ -36,11 +36,11 @@ import org.slf4j.LoggerFactory;
  */
 public final class RolloutService implements Feature, TableStorage<RolloutMessage> {
     /**
-     * The replication settings for rollouts.
+     * The settings for replicating rollout state between load balancers.
      *
-     * <p>All entries are fetched, changed or not, because they also report which versions the peer is serving. Full
-     * synchronization can be rare, because peers resend their entries every few seconds. The timeout is short, because
-     * client requests may be waiting.
+     * <p>A synchronization fetches all of a peer's entries, even those with no new decision, because each entry also
+     * says which versions the peer is serving. Its timeout is short, because client requests may be waiting for the
+     * result. It runs only rarely, since peers also push their entries every few seconds.
      */
     private static final TableDefinition<RolloutMessage> DEFINITION = TableDefinition.of(
                     "rollout",
@@ -125,8 +125,8 @@ public final class RolloutService implements Feature, TableStorage<RolloutMessag
     public void open(FeatureContext context) {
         saved.read().forEach(message -> rollouts.received("", message));
         rollouts.onServingChanged(this::publishSoon);
-        // Handle membership changes directly on the cluster thread. Each change is then processed before any
-        // announcement from the new members.
+        // Run viewChanged directly on the cluster thread instead of queuing it. This ensures that we learn of a new
+        // member before its announcement of applications is processed.
         peers.watch(Runnable::run, this::viewChanged);
         table.open(context, NOT_READY);
         // Report ready only after the control thread has applied the peers' rollout state to the routes.
@@ -137,8 +137,8 @@ public final class RolloutService implements Feature, TableStorage<RolloutMessag
     public void start() {
         lastTickNanos = worker.nanoTime();
         worker.every(TICK, this::askForTick);
-        // Tell the peers immediately when we learn whether an application version is up or down. They may be delaying
-        // client requests until they know.
+        // When we learn whether a version is up or down, tell the other load balancers at once. They need our
+        // confirmation of an outage before they fail over, and may be holding client requests until then.
         meter.onNews(() -> {
             if (!peers.otherIds().isEmpty()) {
                 worker.execute(this::askForTick);
@@ -155,8 +155,8 @@ public final class RolloutService implements Feature, TableStorage<RolloutMessag
                     .thenRun(() -> asking = false);
         }
         for (Member gone : view.left()) {
-            // Discard the departed peer's reports. Some reports may still be in the worker's queue, so queue this task
-            // behind them.
+            // Forget what the departed peer has reported. Do this on the worker, whose queue may still hold messages
+            // from that peer. If they were processed afterwards, they would bring its reports back.
             worker.execute(() -> {
                 var unused = control.change(registry -> rollouts.left(gone.id()) && registry.rolloutsChanged());
             });
@@ -198,16 +198,16 @@ public final class RolloutService implements Feature, TableStorage<RolloutMessag
     }
 
     /**
-     * Returns the time with which to stamp rollout decisions. It comes from the cluster's hybrid logical clock, so that
-     * decisions made on different load balancers can be ordered.
+     * Returns the timestamp for a rollout decision. It comes from the cluster's hybrid logical clock, so that decisions
+     * from different load balancers can be ordered even if their system clocks disagree.
      */
     private Instant timestamp() {
         return Instant.ofEpochMilli(roster.clock().after(0));
     }
 
     /**
-     * Sends and saves the rollout state without waiting for the next tick. Speed matters when a version stops, because
-     * peers may queue client requests until this load balancer confirms the outage.
+     * Sends the rollout state to the other load balancers and saves it, without waiting for the next tick. When a
+     * version stops responding, they may hold client requests until we confirm the outage, and only then fail over.
      */
     private void publishSoon() {
         if (!publishing) {

@@ -52,8 +52,8 @@ public final class SavedRollouts {
 
     private String text(List<RolloutMessage> messages) {
         StringBuilder text = new StringBuilder(cluster.text()).append('\n');
-        // The file has a size limit. Write rollouts with operator decisions first, so that they are saved even if
-        // tenants create many other rollouts.
+        // Rollouts that do not fit in the file are dropped. Start with those on which an operator has made a decision,
+        // such as a rollback, so that tenants cannot crowd them out by creating many rollouts.
         List<RolloutMessage> decidedFirst = new ArrayList<>(messages);
         decidedFirst.sort(Comparator.comparingLong(message -> -message.state().decidedAt()));
         for (RolloutMessage message : decidedFirst) {
