@@ -143,9 +143,10 @@ final class LoadBalancerSchema {
                                     ScalarTypes.sizeOrAuto(MIN_MEMORY_BYTES, MAX_MEMORY_BYTES),
                                     "Memory limit for the whole process. The limit is enforced only if"
                                             + " the JVM is started with the options that 'scrimp jvm-options lb'"
-                                            + " prints. 'auto' uses a quarter of the machine's or container's"
-                                            + " memory (at least 128m, at most 1g). On a machine or container with"
-                                            + " less than 256m, 'auto' uses half of the memory.")
+                                            + " prints. 'auto' uses a quarter of the machine's memory (at least"
+                                            + " 192m, at most 1g), or half of it (at most 128m) if the machine has less"
+                                            + " than 384m. In a container with a memory limit, 'auto' uses three"
+                                            + " quarters of that limit.")
                             .defaultsTo("auto")),
             "Limits on the resources that clients can use.");
 

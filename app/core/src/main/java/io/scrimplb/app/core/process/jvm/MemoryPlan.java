@@ -3,9 +3,14 @@ package io.scrimplb.app.core.process.jvm;
 import com.sun.management.OperatingSystemMXBean;
 import io.scrimplb.membership.Role;
 import io.scrimplb.proxy.transport.MemoryBudget;
+import java.io.BufferedReader;
+import java.io.IOException;
 import java.lang.management.ManagementFactory;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.OptionalLong;
 
 /**
@@ -21,16 +26,14 @@ import java.util.OptionalLong;
 public record MemoryPlan(long heapBytes, long bufferBytes, long youngBytes, boolean optimizing) {
     private static final long MB = 1L << 20;
 
-    /** The upper bound on the default memory limit. */
+    /** The upper bound on the default memory limit outside a container. */
     private static final long MOST_AUTOMATIC = 1024 * MB;
 
-    private static final long LEAST_AUTOMATIC = 128 * MB;
+    /** The default memory limit on a machine that is too small for the optimizing compiler. */
+    private static final long SMALL_AUTOMATIC = 128 * MB;
 
-    /**
-     * The JVM's optimizing compiler (C2) is enabled only if the process may use at least this much memory. Below that,
-     * faster code is not worth the memory that the compiler takes.
-     */
-    private static final long OPTIMIZING_FROM = 256 * MB;
+    /** The smallest memory limit at which the optimizing compiler is worth its cost. */
+    private static final long OPTIMIZING_FROM = 192 * MB;
 
     /** Memory used under load by the optimizing compiler, its profiles and its code. */
     private static final long OPTIMIZING_BYTES = 16 * MB;
@@ -95,7 +98,7 @@ public record MemoryPlan(long heapBytes, long bufferBytes, long youngBytes, bool
      * Creates a plan. If the limit is too small for the role, the result is the smallest plan that works.
      *
      * @param limitBytes the memory for the whole process, or empty to derive it from the machine's size
-     * @param machineBytes the memory of the machine or container
+     * @param machineBytes the memory of the machine
      */
     public static MemoryPlan of(Role role, OptionalLong limitBytes, long machineBytes) {
         long limit = limitBytes.orElseGet(() -> automatic(role, machineBytes));
@@ -110,7 +113,34 @@ public record MemoryPlan(long heapBytes, long bufferBytes, long youngBytes, bool
     /** Creates a plan based on the memory of the machine or container in which this process runs. */
     public static MemoryPlan ofThisMachine(Role role, OptionalLong limitBytes) {
         OperatingSystemMXBean machine = (OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();
-        return of(role, limitBytes, machine.getTotalMemorySize());
+        long availableBytes = machine.getTotalMemorySize();
+        return isContainerLimit(availableBytes, Path.of("/proc/meminfo"))
+                ? ofContainer(role, limitBytes, availableBytes)
+                : of(role, limitBytes, availableBytes);
+    }
+
+    /**
+     * Creates a plan for a process that has a memory control group to itself. By default, a load balancer takes three
+     * quarters of the group's limit. The rest is left for socket buffers, which the kernel charges to the same group.
+     */
+    public static MemoryPlan ofContainer(Role role, OptionalLong limitBytes, long containerBytes) {
+        long automatic = role == Role.BACKEND ? 0 : containerBytes / 4 * 3;
+        return of(role, OptionalLong.of(limitBytes.orElse(automatic)), containerBytes);
+    }
+
+    /**
+     * Returns whether the memory available to the JVM is less than the machine has. A VPS that is itself a container
+     * (LXC or OpenVZ) shows its limit in {@code meminfo}, and therefore counts as a machine.
+     */
+    static boolean isContainerLimit(long availableBytes, Path meminfo) {
+        try (BufferedReader lines = Files.newBufferedReader(meminfo)) {
+            String total = Objects.requireNonNullElse(lines.readLine(), "");
+            long kilobytes = Long.parseLong(
+                    total.replace("MemTotal:", "").replace("kB", "").strip());
+            return availableBytes + MB < kilobytes * 1024;
+        } catch (IOException | NumberFormatException e) {
+            return false;
+        }
     }
 
     /** Returns a plan that leaves room for HTTP/3 within the same total limit. */
@@ -131,13 +161,15 @@ public record MemoryPlan(long heapBytes, long bufferBytes, long youngBytes, bool
 
     /**
      * Returns the default memory limit. A backend always gets the minimum. A load balancer gets a quarter of the
-     * machine's memory, or up to half on a small machine.
+     * machine's memory, or up to half on a small machine. A machine that is sold with 512 MB reports only 450 to 490
+     * MB, which is still enough for the optimizing compiler.
      */
     private static long automatic(Role role, long machineBytes) {
         if (role == Role.BACKEND) {
             return 0;
         }
-        long least = Math.min(LEAST_AUTOMATIC, machineBytes / 2);
+        long half = machineBytes / 2;
+        long least = half >= OPTIMIZING_FROM ? OPTIMIZING_FROM : Math.min(SMALL_AUTOMATIC, half);
         return Math.min(MOST_AUTOMATIC, Math.max(least, machineBytes / 4));
     }
 

@@ -3,8 +3,12 @@ package io.scrimplb.app.core.process.jvm;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.membership.Role;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -16,6 +20,7 @@ class MemoryPlanTest {
     @CsvSource({
         "104, 24, 8, false",
         "128, 42, 14, false",
+        "192, 78, 26, true",
         "256, 126, 42, true",
         "512, 318, 106, true",
         "1024, 702, 234, true"
@@ -26,10 +31,37 @@ class MemoryPlanTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"192, 96", "256, 128", "512, 128", "1024, 256", "4096, 1024", "65536, 1024"})
+    @CsvSource({
+        "192, 96",
+        "256, 128",
+        "360, 128",
+        "450, 192",
+        "490, 192",
+        "512, 192",
+        "1024, 256",
+        "4096, 1024",
+        "65536, 1024"
+    })
     void theMachineDecidesIfNobodyElseDoes(long machine, long limit) {
         assertThat(MemoryPlan.of(Role.LOAD_BALANCER, OptionalLong.empty(), machine * MB))
                 .isEqualTo(MemoryPlan.of(Role.LOAD_BALANCER, OptionalLong.of(limit * MB), 0));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"128, 104", "192, 144", "256, 192", "512, 384", "4096, 3072"})
+    void aContainerGivesMostOfItsLimit(long container, long limit) {
+        assertThat(MemoryPlan.ofContainer(Role.LOAD_BALANCER, OptionalLong.empty(), container * MB))
+                .isEqualTo(MemoryPlan.ofContainer(Role.LOAD_BALANCER, OptionalLong.of(limit * MB), container * MB));
+    }
+
+    @Test
+    void aContainerHasLessMemoryThanItsMachine(@TempDir Path directory) throws IOException {
+        Path meminfo = Files.writeString(directory.resolve("meminfo"), "MemTotal:    524288 kB\nMemFree:  1 kB\n");
+
+        assertThat(MemoryPlan.isContainerLimit(256 * MB, meminfo)).isTrue();
+        assertThat(MemoryPlan.isContainerLimit(512 * MB, meminfo)).isFalse();
+        assertThat(MemoryPlan.isContainerLimit(256 * MB, directory.resolve("missing")))
+                .isFalse();
     }
 
     @Test
