@@ -6,28 +6,25 @@ import collections
 import http.client
 import itertools
 import json
-import os
-import statistics
-import tempfile
 import time
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, contextmanager
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from pathlib import Path
 from threading import Event
 
 import exchange
-import machine
 import oidc
-import origin
 import peers
 from failure import Failure
 from load import Load
 from peers import Scrimp, Site
 from process import Process
-from procfs import Cpu
-from scenarios import BY_NAME, HOST
+from procfs import cpu_seconds
+from report import spread
+from scenarios import HOST
+from stage import Stage
 
 MOST_CPU_RATIO = 1.3
 MOST_P99_MS = 20
@@ -57,36 +54,28 @@ KINDS = [
 ]
 
 
-def measure(peer: Scrimp, rounds: int, cpus: machine.Cpus, say: Callable[[str], None]) -> None:
+def measure(peer: Scrimp, rounds: int, warmup_seconds: int, say: Callable[[str], None]) -> None:
     """Prints the table for one jar. The load balancer has one CPU for everything, the hashing included."""
-    os.sched_setaffinity(0, {cpus.load})
     with ExitStack() as stack:
-        directory = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="scrimp-auth-")))
-        load = Load(cpus.load, directory)
-        load.prepare_fixed_rate()
-        free = machine.Ports()
-        endpoints = (free.free(), free.free())
-        (directory / "origin").mkdir()
-        stack.callback(origin.start(directory / "origin", endpoints, cpus.load).stop)
-        addresses = tuple(f"127.0.0.1:{port}" for port in endpoints)
-        site = Site(directory, free.free(), free.free(), free.free(), None, addresses, free.free())
-        ports = {kind.name: free.free() for kind in KINDS}
-        provider = oidc.Provider(directory)
+        stage = Stage(stack)
+        load, site = stage.load, stage.site([])
+        ports = {kind.name: stage.ports.free() for kind in KINDS}
+        provider = oidc.Provider(site.directory)
         stack.callback(provider.stop)
-        process = _start(peer, site, ports, provider, cpus.proxy)
+        process = _start(peer, site, ports, provider, stage.cpus.proxy)
         stack.callback(process.stop)
         exchange.await_answer(peer.name, process, site.http_port)
 
         def cpu(port: int, header: str, seconds: int) -> float:
-            before = sum(Cpu().session(process.pid))
-            figures, _ = load.saturate(replace(BY_NAME["small"], header=header), port, seconds)
+            before = cpu_seconds([process.pid])
+            figures = load.saturate(port, header, seconds)
             if figures.errors or not figures.requests:
                 raise Failure(f"{figures.errors} of {figures.requests} requests to port {port} failed")
-            return 1e6 * (sum(Cpu().session(process.pid)) - before) / figures.requests
+            return 1e6 * (cpu_seconds([process.pid]) - before) / figures.requests
 
         loads = {"none": (site.http_port, "")}
         loads |= {kind.name: (ports[kind.name], kind.header(ports[kind.name])) for kind in KINDS}
-        for port, header in itertools.islice(itertools.cycle(loads.values()), peer.warmup_seconds // 2):
+        for port, header in itertools.islice(itertools.cycle(loads.values()), warmup_seconds // 2):
             cpu(port, header, 2)
         seen = collections.defaultdict(list)
         for turn in range(rounds):
@@ -95,7 +84,7 @@ def measure(peer: Scrimp, rounds: int, cpus: machine.Cpus, say: Callable[[str], 
         say(f"{peer.name}: median of {rounds} rounds [least–most]\n")
         say(f"| auth | CPU µs a request | against none (goal: {MOST_CPU_RATIO} at most) |\n|---|---|---|")
         for name, values in seen.items():
-            say(f"| {name} | {_spread(values)} | {_spread([a / b for a, b in zip(values, seen['none'])], 2)} |")
+            say(f"| {name} | {spread(values, 1)} | {spread([a / b for a, b in zip(values, seen['none'])], 2)} |")
         _under_flood(load, site.http_port, ports[KINDS[0].name], rounds, say)
 
 
@@ -116,22 +105,22 @@ def _under_flood(load: Load, other: int, guarded: int, rounds: int, say: Callabl
     p99 = collections.defaultdict(list)
     logins, statuses, errors = [], collections.Counter(), 0
     with _flood(guarded, collections.Counter()):
-        load.fixed_rate(BY_NAME["small"], other, 5, None, _OTHER_A_SECOND, 1)
+        load.fixed_rate(other, 5, None, _OTHER_A_SECOND, 1)
     for turn in range(rounds):
-        figures, _ = load.fixed_rate(BY_NAME["small"], other, 3, None, _OTHER_A_SECOND, turn + 1)
+        figures = load.fixed_rate(other, 3, None, _OTHER_A_SECOND, turn + 1)
         p99["none"].append(figures.p99 / 1000)
         with _flood(guarded, statuses):
 
             def log_in() -> None:
                 logins.append(_log_in(guarded, f"127.0.2.{turn + 1}"))
 
-            figures, _ = load.fixed_rate(BY_NAME["small"], other, 5, log_in, _OTHER_A_SECOND, turn + 1)
+            figures = load.fixed_rate(other, 5, log_in, _OTHER_A_SECOND, turn + 1)
         p99[f"{_WRONG_A_SECOND} a second"].append(figures.p99 / 1000)
         errors += figures.errors
     say(f"\n| wrong passwords | p99 of another application, ms (goal: under {MOST_P99_MS}) |\n|---|---|")
     for name, values in p99.items():
-        say(f"| {name} | {_spread(values)} |")
-    say(f"\nIt had {errors} errors. A new user got in after {_spread(logins, 2)} s. Guesses by status: {dict(statuses)}")
+        say(f"| {name} | {spread(values, 1)} |")
+    say(f"\nIt had {errors} errors. A new user got in after {spread(logins, 2)} s. Guesses by status: {dict(statuses)}")
 
 
 def _log_in(port: int, source: str) -> float:
@@ -184,7 +173,3 @@ def _flood(port: int, statuses: collections.Counter) -> Iterator[None]:
         finally:
             stop.set()
         sending.result()
-
-
-def _spread(values: list[float], digits: int = 1) -> str:
-    return f"{statistics.median(values):.{digits}f} [{min(values):.{digits}f}–{max(values):.{digits}f}]"

@@ -1,23 +1,24 @@
-"""The load generators: wrk for HTTP/1.1, h2load for HTTP/2 and gtlsclient for HTTP/3, as fast as it goes, and our own
-with a fixed rate."""
+"""The load generators: h2load and gtlsclient for the scenarios, wrk for saturation, and openloop.c for latency."""
 
 import json
 import re
 import shlex
-import time
+import tempfile
+import zlib
 from collections.abc import Callable
-from dataclasses import dataclass, replace
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import dataclass
 from pathlib import Path
 
+import origin
 import process
 import tools
 from failure import Failure
-from scenarios import BROWSER_HEADERS, HOST, VISITED, VISITORS, Scenario
+from scenarios import HOST, Clients, Scenario
 
 _HERE = Path(__file__).parent
 _GRACE_SECONDS = 60
-# Requests of one HTTP/3 connection: so many that its handshake does not count.
-_HTTP3_REQUESTS = 2000
+_CONNECTIONS = 64
 
 
 @dataclass(frozen=True)
@@ -38,127 +39,89 @@ class Load:
     def __init__(self, cpu: int, directory: Path) -> None:
         self._cpu = cpu
         self._directory = directory
-        self._wrk = tools.path_of("wrk")
-        self._open_loop: Path | None = None
-        self.forwarded: Callable[[], int] = lambda: 0  # requests that the origin has got
 
-    def prepare_fixed_rate(self) -> None:
-        """Compiles the generator with a fixed rate."""
-        compiler = tools.path_of("cc")
-        program = self._directory / "openloop"
-        command = [compiler, "-O2", "-Wall", "-o", str(program), str(_HERE / "openloop.c"), "-lm"]
-        output, _ = process.run(command, self._cpu, 60)
-        if not program.exists():
-            raise Failure(f"openloop.c does not compile: {output.strip()}")
-        self._open_loop = program
+    def send(self, scenario: Scenario, ports: list[int], seconds: int) -> list[int]:
+        """Sends the scenario's load to all ports at once. Returns the number of failed requests for each port."""
+        with ThreadPoolExecutor(len(ports) * len(scenario.clients)) as threads:
+            loads = [[threads.submit(self._send, scenario, kind, port, seconds) for kind in scenario.clients] for port in ports]
+        return [scenario.rate() * seconds - sum(load.result() for load in of_port) for of_port in loads]
 
-    def saturate(
-        self, scenario: Scenario, port: int, seconds: int, midway: Callable[[], None] | None = None
-    ) -> tuple[Figures, int]:
-        """As many requests as go: each connection sends its next one when the last is answered.
-
-        :param midway: what is called once under load
-        :return: the figures, and the session of the generator
-        """
-        if scenario.visits:
-            return self._visit(port, seconds, midway)
+    def _send(self, scenario: Scenario, clients: Clients, port: int, seconds: int) -> int:
+        """Returns the number of good responses."""
         if scenario.protocol == "h3":
-            return self._saturate_by_http3(scenario, port, seconds, midway)
-        if scenario.streams:
-            return self._saturate_by_http2(scenario, port, seconds, midway)
-        command = [self._wrk, "--threads", "1", "--connections", str(scenario.connections)]
-        command += ["--duration", f"{seconds}s", "--timeout", "5s", "--script", str(self._script(scenario))]
-        command += ["--header", f"Host: {HOST}"] + (["--header", "Connection: close"] if scenario.close else [])
-        command += ["--header", "Accept-Encoding: gzip"] if scenario.protocol == "gzip" else []
-        command += ["--header", scenario.header] if scenario.header else []
-        scheme = "https" if scenario.protocol == "https" else "http"
-        return self._run([*command, f"{scheme}://127.0.0.1:{port}{scenario.path}"], seconds, midway)
+            return self._send_by_http3(scenario, clients, port, seconds)
+        options = [f"--requests={clients.connections * clients.requests * seconds}"]
+        if clients.kept:
+            options += [f"--clients={clients.connections}", f"--rps={clients.requests}"]
+        else:
+            options += [f"--clients={clients.connections * seconds}", "--rate=1", f"--rate-period={1000 // clients.connections}ms"]
+        return good_responses(self.h2load(scenario, port, clients.streams, options, seconds), scenario.protocol == "gzip")
 
-    def _script(self, scenario: Scenario) -> Path:
-        """wrk is slower with any function `delay`, so only a scenario with a pause gets one."""
-        report = _HERE / "wrk-report.lua"
-        if not scenario.pause_ms:
-            return report
-        paused = self._directory / "wrk-paused.lua"
-        paused.write_text(f"{report.read_text()}\nfunction delay() return {scenario.pause_ms} end\n")
-        return paused
+    def _send_by_http3(self, scenario: Scenario, clients: Clients, port: int, seconds: int) -> int:
+        command = [tools.path_of("gtlsclient"), "--no-quic-dump", "--no-http-dump", "--exit-on-all-streams-close", "--timeout=5s"]
+        command += [f"--nstreams={clients.requests}", "127.0.0.1", str(port), f"https://{HOST}:{port}{scenario.paths[0]}"]
+        client = f"{shlex.join(command)} 2>&1 | grep -ac ':status: 200' & sleep {1 / clients.connections}; "
+        output, _ = process.run(["sh", "-c", client * clients.connections * seconds + "wait"], self._cpu, seconds + _GRACE_SECONDS)
+        return sum(map(int, output.split()))
 
-    def _saturate_by_http2(
-        self, scenario: Scenario, port: int, seconds: int, midway: Callable[[], None] | None
-    ) -> tuple[Figures, int]:
-        log = self._directory / "h2load.log"
-        log.unlink(missing_ok=True)
-        command = [tools.path_of("h2load"), "--threads", "1", "--clients", str(scenario.connections)]
-        command += ["--max-concurrent-streams", str(scenario.streams), "--duration", str(seconds)]
-        command += ["--log-file", str(log), "--connect-to", f"127.0.0.1:{port}", "--header", f":authority: {HOST}"]
-        command += [f"https://{HOST}:{port}{scenario.path}"]
-        output, session = process.run(command, self._cpu, seconds + _GRACE_SECONDS, midway, seconds / 2)
-        if not log.exists():
-            raise Failure(f"h2load gave no figures: {output.strip()[-300:]}")
-        return h2load_figures(log.read_text(), output, seconds), session
+    def visit(self, scenario: Scenario, port: int, requests: int, streams: int) -> list[float]:
+        """Sends requests on one new connection, and returns their latencies in milliseconds."""
+        with tempfile.NamedTemporaryFile("r", dir=self._directory) as log:
+            output = self.h2load(scenario, port, streams, [f"--requests={requests}", f"--log-file={log.name}"], 0)
+            if good_responses(output) < requests:
+                raise Failure(f"a visitor got only {good_responses(output)} of {requests} responses")
+            return visit_latencies(log.read(), output, streams)
 
-    def _visit(self, port: int, seconds: int, midway: Callable[[], None] | None) -> tuple[Figures, int]:
-        """The same requests at the same rate for every proxy."""
-        log = self._directory / "h2load.log"
-        script = ""
-        for i, visitors in enumerate(VISITORS):
-            clients = visitors.per_second * seconds
-            command = [tools.path_of("h2load"), "--clients", str(clients), "--requests", str(clients * visitors.requests)]
-            command += ["--rate", "1", "--rate-period", f"{1000 // visitors.per_second}ms"]
-            command += ["--max-concurrent-streams", str(visitors.streams)] if visitors.streams else ["--h1"]
-            command += [f"--header={line}" for line in (f":authority: {HOST}", *BROWSER_HEADERS)]
-            command += ["--log-file", f"{log}.{i}", "--connect-to", f"127.0.0.1:{port}"]
-            script += shlex.join([*command, f"https://{HOST}:{port}{VISITED[0]}", *VISITED[1:]]) + " & "
-        start = time.monotonic()
-        output, session = process.run(["sh", "-c", script + "wait"], self._cpu, seconds + _GRACE_SECONDS, midway, seconds / 2)
-        elapsed, lines = time.monotonic() - start, ""
-        for part in self._directory.glob(f"{log.name}.*"):
-            lines += part.read_text()
-            part.unlink()
-        figures = h2load_figures(lines, output, elapsed)
-        sent = seconds * sum(visitors.per_second * visitors.requests for visitors in VISITORS)
-        return replace(figures, errors=sent - figures.requests), session
+    def h2load(self, scenario: Scenario, port: int, streams: int, options: list[str], seconds: int) -> str:
+        """Runs h2load, which is expected to take `seconds`, and returns its output."""
+        command = [tools.path_of("h2load"), *options, f"--max-concurrent-streams={streams}" if streams else "--h1"]
+        command += [f"--header={line}" for line in (f":authority: {HOST}", *scenario.headers)]
+        first, *further = scenario.paths
+        command += [f"--connect-to=127.0.0.1:{port}", f"{'https' if scenario.encrypted() else 'http'}://{HOST}{first}", *further]
+        return process.run(command, self._cpu, 3 * seconds + _GRACE_SECONDS)[0]
 
-    def _saturate_by_http3(
-        self, scenario: Scenario, port: int, seconds: int, midway: Callable[[], None] | None
-    ) -> tuple[Figures, int]:
-        """gtlsclient tells no figures, so there is no latency. What did not reach the origin counts as an error."""
-        command = [tools.path_of("gtlsclient"), "--quiet", "--exit-on-all-streams-close", "--timeout=5s"]
-        command += [f"--nstreams={_HTTP3_REQUESTS}", "127.0.0.1", str(port)]
-        command += [f"https://{HOST}:{port}{scenario.path}"]
-        client = f"while kill -0 $timer 2>/dev/null; do {shlex.join(command)}; echo CLOSED; done & "
-        script = f"sleep {seconds} & timer=$!; {client * scenario.connections} wait"
-        before, start = self.forwarded() + 1, time.monotonic()
-        output, session = process.run(["sh", "-c", script], self._cpu, seconds + _GRACE_SECONDS, midway, seconds / 2)
-        elapsed, forwarded = time.monotonic() - start, self.forwarded() - before
-        lost = max(0, output.count("CLOSED") * _HTTP3_REQUESTS - forwarded)
-        return Figures(forwarded, elapsed, 0, lost, 0, 0, 0), session
+    def saturate(self, port: int, header: str, seconds: int) -> Figures:
+        """Sends small requests as fast as they are answered."""
+        command = [tools.path_of("wrk"), "--threads", "1", "--connections", str(_CONNECTIONS)]
+        command += ["--duration", f"{seconds}s", "--timeout", "5s", "--script", str(_HERE / "wrk-report.lua")]
+        command += ["--header", f"Host: {HOST}"] + (["--header", header] if header else [])
+        return self._run([*command, f"http://127.0.0.1:{port}/small"], seconds, None)
 
-    def fixed_rate(
-        self, scenario: Scenario, port: int, seconds: int, midway: Callable[[], None] | None, rate: float, seed: int
-    ) -> tuple[Figures, int]:
-        """Requests at random moments, on average so many a second; latency counts from the moment of intent."""
-        command = [self._open_loop, port, HOST, scenario.path, f"{rate:.1f}", seconds, scenario.connections, seed]
+    def fixed_rate(self, port: int, seconds: int, midway: Callable[[], None] | None, rate: float, seed: int) -> Figures:
+        """Sends small requests at random moments. Latency counts from the moment at which a request was due."""
+        program = self._directory / "openloop"
+        if not program.exists():
+            tools.compile_c("openloop.c", program, "-lm")
+        command = [program, port, HOST, "/small", f"{rate:.1f}", seconds, _CONNECTIONS, seed]
         return self._run([str(word) for word in command], seconds, midway)
 
-    def _run(self, command: list[str], seconds: int, midway: Callable[[], None] | None) -> tuple[Figures, int]:
-        output, session = process.run(command, self._cpu, seconds + _GRACE_SECONDS, midway, seconds / 2)
+    def _run(self, command: list[str], seconds: int, midway: Callable[[], None] | None) -> Figures:
+        output, _ = process.run(command, self._cpu, seconds + _GRACE_SECONDS, midway, seconds / 2)
         lines = [line for line in output.splitlines() if line.startswith("FIGURES ")]
         if not lines:
             raise Failure(f"{Path(command[0]).name} gave no figures: {output.strip()[-300:]}")
-        return Figures(**json.loads(lines[0].removeprefix("FIGURES "))), session
+        return Figures(**json.loads(lines[0].removeprefix("FIGURES ")))
 
 
-def h2load_figures(log: str, output: str, seconds: float) -> Figures:
-    """Of a line a request (begin, status, microseconds) and of what it said at the end."""
-    lines = (line.split("\t") for line in log.splitlines())
-    latencies = sorted(int(microseconds) for _, status, microseconds in lines if status == "200")
-    # With those that got no answer, but not those that were under way at the end.
-    failed = re.findall(r"(\d+) failed", output)
-    traffic = re.findall(r"traffic: \S+ \((\d+)\) total", output)
+def good_responses(output: str, compressed: bool = False) -> int:
+    """Counts the complete 2xx responses in the output of h2load.
 
-    def percentile(share: float) -> float:
-        return latencies[min(int(len(latencies) * share), len(latencies) - 1)] if latencies else 0
+    :param compressed: subtract an estimate of the uncompressed responses, which would make a proxy look cheap
+    """
+    found = re.search(r"(\d+) succeeded.*?(\d+) 2xx.*\((\d+)\) data", output, re.DOTALL)
+    if not found:
+        raise Failure(f"h2load gave no figures: {output.strip()[-300:]}")
+    good = min(int(found[1]), int(found[2]))
+    if not compressed:
+        return good
+    # A tenth more is allowed for other settings of zlib.
+    packed = 1.1 * len(zlib.compress(origin.PAGE, 4))
+    return good - max(0, round((int(found[3]) - good * packed) / (len(origin.PAGE) - packed)))
 
-    received, errors = (sum(map(int, found)) for found in (traffic, failed))
-    return Figures(len(latencies), seconds, received, errors, percentile(0.5), percentile(0.99), percentile(0.999))
+
+def visit_latencies(log: str, output: str, streams: int) -> list[float]:
+    """Reads milliseconds from h2load's log, and adds the handshake to the requests that had to wait for it."""
+    number, unit = re.search(r"connect\s*:\s+([\d.]+)(us|ms|s)", output).groups()
+    handshake = float(number) * {"us": 0.001, "ms": 1, "s": 1000}[unit]
+    requests = sorted([int(field) for field in line.split()[:3]] for line in log.splitlines())
+    return [micros / 1000 + (handshake if i < max(1, streams) else 0) for i, (_, _, micros) in enumerate(requests)]

@@ -5,7 +5,7 @@ import random
 from pathlib import Path
 
 import tools
-from exchange import await_answer, get
+from exchange import await_answer
 from process import Process
 
 SMALL = b"s" * 128
@@ -27,7 +27,8 @@ def _page(size: int) -> bytes:
 
 
 PAGE = _page(51_200)
-BODIES = {"/small": SMALL, "/10k": TEN_K, "/1m": ONE_M, "/files/10k": TEN_K, "/files/1m": ONE_M, "/gzip/50k": PAGE}
+BODIES = {"/small": SMALL, "/10k": TEN_K, "/100k": HUNDRED_K, "/1m": ONE_M}
+BODIES |= {"/files/10k": TEN_K, "/files/1m": ONE_M, "/gzip/50k": PAGE}
 
 
 def temporary_paths(directory: Path) -> str:
@@ -63,7 +64,6 @@ def start(directory: Path, ports: tuple[int, int], cpu: int) -> Process:
     root {directory};
     location /gzip/ {{ default_type text/html; }}
     location = /small {{ return 200 "{SMALL.decode()}"; }}
-    location = /status {{ stub_status; }}
     location = /10k {{ set $part "{TEN_K[:2560].decode()}"; return 200 "$part$part$part$part"; }}
   }}"""
         for port in ports
@@ -87,8 +87,3 @@ http {{
         origin.stop()
         raise
     return origin
-
-
-def requests(port: int) -> int:
-    """How many requests both endpoints have got, with this one."""
-    return int(get(port, "/status")[1].splitlines()[2].split()[2])

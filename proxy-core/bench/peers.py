@@ -4,6 +4,7 @@ endpoints, connections to the origin kept, X-Forwarded headers set, timeouts on,
 import json
 import os
 import subprocess
+import tempfile
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -17,10 +18,9 @@ from scenarios import HOST
 _CONNECTIONS = 16_384
 # Idle connections to the origin that a peer may keep: more than any scenario has at a time.
 _KEPT = 1024
+_MACHINE_BYTES = 512 << 20
 
 # Clients may be idle for 10 minutes: opening 10,000 connections takes longer than the usual minute on a busy machine.
-
-# warmup_seconds: CPU time that a peer gets under load before it is measured; a compiler needs it, nginx next to none.
 
 
 @dataclass(frozen=True)
@@ -42,7 +42,6 @@ class Site:
 class Nginx:
     name = "nginx"
     protocols = ("http", "https", "tcp", "files", "gzip")
-    warmup_seconds = 1
 
     def version(self) -> list[str]:
         return [tools.path_of("nginx"), "-v"]
@@ -104,7 +103,6 @@ stream {{
 class HAProxy:
     name = "haproxy"
     protocols = ("http", "https", "tcp")
-    warmup_seconds = 1
 
     def version(self) -> list[str]:
         return [tools.path_of("haproxy"), "-v"]
@@ -155,7 +153,6 @@ listen raw
 class Caddy:
     name = "caddy"
     protocols = ("http", "https", "h3")
-    warmup_seconds = 1
 
     def version(self) -> list[str]:
         return [tools.path_of("caddy"), "version"]
@@ -210,7 +207,6 @@ class Caddy:
 class Traefik:
     name = "traefik"
     protocols = ("http", "https", "tcp")
-    warmup_seconds = 1
 
     def version(self) -> list[str]:
         return [tools.path_of("traefik"), "version"]
@@ -248,17 +244,14 @@ class Scrimp:
     name: str
     jar: Path
     java: str
-    options: str  # further options of the JVM, which override the packaged ones
-    warmup_seconds: int
+    options: str = ""  # further options of the JVM, which override the packaged ones
     archives: Path | None = None  # directory for those of classes
-    memory: str = "128m"  # limits.memory, as on a machine of 512 MB
-
-    def version(self) -> list[str]:
-        return [self.java, "-jar", str(self.jar), "--version"]
+    memory: str | None = None  # limits.memory; None for the default of this jar on a machine of 512 MB
 
     def command(self, site: Site) -> tuple[list[str], dict[str, str]]:
         file, configuration = site.directory / "scrimp.json", self._configuration(site)
-        configuration["load-balancer-config"]["limits"]["memory"] = self.memory
+        if self.memory:
+            configuration["load-balancer-config"]["limits"]["memory"] = self.memory
         file.write_text(json.dumps(configuration, indent=2))
         options = [*packaged_options(self.java, self.jar, "lb", file, self.archives), *self.options.split()]
         command = [self.java, *options, "-jar", str(self.jar), "lb", "-c", str(file)]
@@ -316,14 +309,21 @@ def environment(additions: dict[str, str]) -> dict[str, str]:
 
 
 def packaged_options(java: str, jar: Path, role: str, configuration: Path, archives: Path | None = None) -> list[str]:
-    """What the package and the image give the JVM: the output of this jar's `jvm-options`.
+    """What the package and the image give the JVM on a machine of 512 MB: the output of this jar's `jvm-options`.
 
     :param role: "lb" or "backend"
     :param archives: directory for an archive of classes, which the packages also use
     """
-    command = [java, "-XX:TieredStopAtLevel=1", "-jar", str(jar), "jvm-options", role, "-c", str(configuration)]
+    command = [java, "-XX:TieredStopAtLevel=1", "-XX:-UseContainerSupport", "-jar", str(jar)]
+    command += ["jvm-options", role, "-c", str(configuration)]
     command += ["--archive", str(archives)] if archives else []
-    result = subprocess.run(command, capture_output=True, text=True, timeout=300, env=environment({}), check=False)
+    with tempfile.TemporaryDirectory(prefix="scrimp-machine-") as directory:
+        library, meminfo = Path(directory, "small-machine.so"), Path(directory, "meminfo")
+        meminfo.write_text(f"MemTotal: {_MACHINE_BYTES >> 10} kB\n")
+        flags = ["-shared", "-fPIC", f"-DBYTES={_MACHINE_BYTES}", f'-DMEMINFO="{meminfo}"', "-ldl"]
+        tools.compile_c("small-machine.c", library, *flags)
+        variables = environment({"LD_PRELOAD": str(library)})
+        result = subprocess.run(command, capture_output=True, text=True, timeout=300, env=variables, check=False)
     if result.returncode:
         raise Failure(f"jvm-options of {jar} failed: {result.stderr.strip()}")
     return result.stdout.split()

@@ -2,7 +2,9 @@
 
 import os
 import re
+import time
 from collections.abc import Iterator
+from contextlib import suppress
 
 _TICKS = os.sysconf("SC_CLK_TCK")
 
@@ -16,75 +18,33 @@ def _fields(path: str) -> tuple[str, list[int]]:
     return stat[stat.index("(") + 1 : stat.rindex(")")], [0, *(int(word) for word in words[1:])]
 
 
-class Cpu:
-    """CPU seconds of all processes, at one moment."""
-
-    def __init__(self) -> None:
-        # pid -> (session, name, CPU it last ran on, user seconds, system seconds)
-        self.processes: dict[int, tuple[int, str, int, float, float]] = {}
-        for entry in os.listdir("/proc"):
-            if entry.isdigit():
-                try:
-                    name, fields = _fields(f"/proc/{entry}/stat")
-                except OSError:
-                    continue  # it ended meanwhile
-                session, user, system, processor = (fields[i] for i in (3, 11, 12, 36))
-                self.processes[int(entry)] = (session, name, processor, user / _TICKS, system / _TICKS)
-
-    def session(self, leader: int) -> tuple[float, float]:
-        """User and system seconds of a process that leads a session, and of all in it."""
-        mine = [p for p in self.processes.values() if p[0] == leader]
-        return sum(p[3] for p in mine), sum(p[4] for p in mine)
-
-    def ksoftirqd(self, cpu: int) -> float:
-        """Seconds of the kernel's thread that takes over network work of a busy CPU."""
-        return sum(p[3] + p[4] for p in self.processes.values() if p[1] == f"ksoftirqd/{cpu}")
-
-    def others(self, later: "Cpu", cpus: set[int], sessions: set[int]) -> float:
-        """Seconds until the later moment on these CPUs of processes outside these sessions, but for this one."""
-        seconds = 0.0
-        for pid, (session, name, processor, user, system) in later.processes.items():
-            if session in sessions or pid == os.getpid() or processor not in cpus or name.startswith("ksoftirqd/"):
-                continue
-            before = self.processes.get(pid, (0, "", 0, 0.0, 0.0))
-            seconds += user + system - before[3] - before[4]
-        return seconds
+def session(leader: int) -> list[int]:
+    """Returns the processes of a session."""
+    pids = []
+    for pid in map(int, filter(str.isdigit, os.listdir("/proc"))):
+        with suppress(OSError):  # it ended meanwhile
+            if os.getsid(pid) == leader:
+                pids.append(pid)
+    return pids
 
 
-def steal(cpus: set[int]) -> float:
-    """Seconds that a hypervisor has kept from these CPUs since the start of the machine."""
-    seconds = 0.0
-    with open("/proc/stat", encoding="ascii") as file:
-        for line in file:
-            match = re.match(r"cpu(\d+) (.*)", line)
-            if match and int(match[1]) in cpus:
-                seconds += int(match[2].split()[7]) / _TICKS
-    return seconds
+def cpu_seconds(pids: list[int]) -> float:
+    """Returns the CPU time of processes, including compilers and threads that have ended."""
+    # This is the clock that clock_getcpuclockid(3) returns.
+    return sum(time.clock_gettime(~pid << 3 | 2) for pid in pids)
 
 
-def resident_kib(leader: int) -> int:
-    """Resident memory of a session's processes; pages that two of them share count twice."""
-    kib = 0
-    for pid, process in Cpu().processes.items():
-        if process[0] == leader:
-            try:
-                with open(f"/proc/{pid}/status", encoding="latin-1") as file:
-                    kib += sum(int(line.split()[1]) for line in file if line.startswith("VmRSS:"))
-            except OSError:
-                pass  # it ended meanwhile
-    return kib
+def megabytes(leader: int) -> tuple[float, float]:
+    """Returns the resident memory of a session's largest process, and the part of it that is not backed by files.
 
+    A sum would count the pages twice that nginx's worker shares with its master.
+    """
 
-def pss_kib(leader: int) -> int:
-    """Memory of a session's processes. Pages that processes share are divided among them."""
-    kib = 0
-    for pid, process in Cpu().processes.items():
-        if process[0] == leader:
-            try:
-                kib += int(first_line(f"/proc/{pid}/smaps_rollup", "Pss:").split()[1])
-            except IndexError:
-                pass  # it ended meanwhile
-    return kib
+    def size(pid: int, field: str) -> float:
+        line = first_line(f"/proc/{pid}/status", field)
+        return int(line.split()[1]) / 1024 if line else 0
+
+    return max(((size(pid, "VmRSS:"), size(pid, "RssAnon:")) for pid in session(leader)), default=(0, 0))
 
 
 def _threads(pid: int) -> list[str]:
@@ -96,19 +56,13 @@ def _threads(pid: int) -> list[str]:
 
 def _session_threads(leader: int) -> Iterator[tuple[int, int, bool, list[int]]]:
     """Of each thread of a session: its process, its id, whether it is a JIT compiler, and its `_fields`."""
-    for pid, process in Cpu().processes.items():
-        if process[0] == leader:
-            for thread in _threads(pid):
-                try:
-                    name, fields = _fields(f"/proc/{pid}/task/{thread}/stat")
-                except OSError:
-                    continue  # it ended meanwhile
-                yield pid, int(thread), bool(re.match(r"C[12] Compiler", name)), fields
-
-
-def compilers(leader: int) -> list[int]:
-    """The threads of a session that are JIT compilers."""
-    return [thread for _, thread, compiles, _ in _session_threads(leader) if compiles]
+    for pid in session(leader):
+        for thread in _threads(pid):
+            try:
+                name, fields = _fields(f"/proc/{pid}/task/{thread}/stat")
+            except OSError:
+                continue  # it ended meanwhile
+            yield pid, int(thread), bool(re.match(r"C[12] Compiler", name)), fields
 
 
 def working(leader: int) -> dict[int, float]:
@@ -128,18 +82,6 @@ def working(leader: int) -> dict[int, float]:
 def worked(before: dict[int, float], after: dict[int, float]) -> float:
     """CPU seconds between two results of `working`. A thread that has ended meanwhile counts nothing."""
     return sum(seconds - before.get(thread, 0.0) for thread, seconds in after.items())
-
-
-def busiest_thread(leader: int) -> int:
-    """The thread that has used the most CPU time of all processes of a session: the worker, the event loop."""
-    most, found = -1, leader
-    for pid, process in Cpu().processes.items():
-        if process[0] == leader:
-            for thread in os.listdir(f"/proc/{pid}/task"):
-                ticks = sum(_fields(f"/proc/{pid}/task/{thread}/stat")[1][11:13])
-                if ticks > most:
-                    most, found = ticks, int(thread)
-    return found
 
 
 def first_line(path: str, start: str = "") -> str:

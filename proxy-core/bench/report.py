@@ -1,38 +1,16 @@
 """The tables, as Markdown."""
 
-from peers import OTHERS
-from scenarios import GOALS, Scenario
-from summary import Summary
+import statistics
 
-_TITLES = {"nginx": "nginx", "haproxy": "HAProxy", "caddy": "Caddy", "traefik": "Traefik", "scrimp": "Scrimp LB"}
+from scenarios import BY_NAME
 
-
-def report(documents: list[dict]) -> str:
-    summary = Summary(documents)
-    parts = [_circumstances(documents, summary)]
-    memory = documents[0]["options"].get("memory", {})
-    parts += [_ratios(summary, peer, memory.get(peer, "")) for peer in summary.peers if peer not in OTHERS]
-    parts += [_scenario(summary, scenario) for scenario in summary.scenarios]
-    return "\n\n".join(part for part in parts if part) + "\n"
+_TITLES = {"haproxy": "HAProxy", "caddy": "Caddy", "traefik": "Traefik", "scrimp": "Scrimp LB"}
+# On a full CPU the scheduler hands out equal shares, which hides the differences.
+_SATURATED = 0.85
 
 
 def title(peer: str) -> str:
-    return _TITLES.get(peer) or peer.replace("scrimp-", "Scrimp LB ")
-
-
-def overview(documents: list[dict]) -> str:
-    """One table: CPU a request of all as a multiple of nginx's, and our goals."""
-    summary = Summary(documents)
-    peers = [peer for peer in summary.peers if peer != "nginx"]
-    rows = []
-    for scenario in summary.scenarios:
-        ratios = [summary.ratio(scenario, peer, "nginx", "cpu_us") for peer in peers]
-        goals = [f"{goal.most} ({goal.memory})" for goal in GOALS if goal.scenario == scenario.name and goal.memory]
-        errors = sum(summary.errors(scenario, peer) for peer in summary.peers if peer not in OTHERS)
-        cells = [ratio.words() if ratio else "–" for ratio in ratios]
-        rows.append([scenario.title, *cells, ", ".join(goals) or "–", str(errors)])
-    head = ["CPU a request as a multiple of nginx's", *map(title, peers), "our goal", "our errors"]
-    return f"{_circumstances(documents, summary)}\n\n{markdown(head, rows)}"
+    return _TITLES.get(peer, peer)
 
 
 def markdown(head: list[str], rows: list[list[str]]) -> str:
@@ -40,81 +18,76 @@ def markdown(head: list[str], rows: list[list[str]]) -> str:
     return "\n".join(f"| {' | '.join(line)} |" for line in lines)
 
 
-def _circumstances(documents: list[dict], summary: Summary) -> str:
-    facts = documents[0]["machine"]
-    lines = [", ".join(f"{value}" if key == "cpu" else f"{key} {value}" for key, value in facts.items()) + "."]
-    lines += ["; ".join(f"{title(peer)}: {version}" for peer, version in documents[0]["versions"].items()) + "."]
-    options = documents[0]["options"]
-    warm_up = ", ".join(f"{title(peer)} {seconds} s" for peer, seconds in options["warm-up"].items())
-    lines.append(f"Load before the first scenario: {warm_up}.")
-    lines.append(f"Each measured run: {options['seconds']} s.")
-    if options["CPU of the proxy"] == options["CPU of load and origin"]:
-        lines.append("Proxy, load and origin shared one CPU: only CPU a request says something.")
-    disturbed, runs = summary.disturbed()
-    if disturbed:
-        lines.append(f"Other processes or the hypervisor disturbed {disturbed} of {runs} runs.")
-    if facts["congestion control"] not in ("cubic", "reno"):
-        lines.append("This congestion control may pace loopback too: mind the spread of the 1 MB scenarios.")
-    return "\n".join(lines)
+def spread(values: list[float], digits: int = 2) -> str:
+    """Formats the median, followed by the range if there are several values."""
+    median = f"{statistics.median(values):.{digits}f}"
+    return f"{median} [{min(values):.{digits}f}–{max(values):.{digits}f}]" if values[1:] else median
 
 
-def _ratios(summary: Summary, peer: str, memory: str) -> str:
-    """CPU a request and the rate against all others, and the goals."""
-    others = [other for other in summary.peers if other != peer]
-    rows = []
-    for scenario in summary.scenarios:
-        row = [scenario.title]
-        for figure in ("cpu_us", "rps"):
-            for other in others:
-                ratio = summary.ratio(scenario, peer, other, figure)
-                row.append(ratio.words() if ratio else "–")
-        for other in others:
-            both = summary.kept_up(scenario, peer) and summary.kept_up(scenario, other)
-            ratio = summary.ratio(scenario, peer, other, "p99", half=True) if both else None
-            row.append(ratio.words() if ratio else "–")
-        rows.append(row)
-    columns = [f"{title(peer)} as a multiple of"]
-    figures = ("CPU a request", "req/s", "p99 at half load")
-    columns += [f"{figure}, {title(other)}" for figure in figures for other in others]
-    # A column that has nothing to say, such as that of half load in a quick run, is left out.
-    kept = [i for i in range(len(columns)) if any(row[i] != "–" for row in rows)]
-    table = markdown([columns[i] for i in kept], [[row[i] for i in kept] for row in rows])
-    goals = _goals(summary, peer, memory)
-    head = f"## {title(peer)}: median of the rounds' ratios [least–most]"
-    return "\n\n".join(part for part in (head, table, goals) if part)
+def ratios(windows: list[dict], peer: str) -> list[float]:
+    """Returns the peer's CPU time in each of its windows, as a multiple of the unit's time in the same window."""
+    return [window["us"][peer] / window["us"][window["unit"]] for window in windows if peer in window["us"]]
 
 
-def _goals(summary: Summary, peer: str, memory: str) -> str:
-    rows = []
-    for goal in GOALS:
-        ratio = summary.goal(goal, peer)
-        if ratio and goal.memory in ("", memory):
-            rows.append([goal.words(), ratio.words(), "met" if ratio.median <= goal.most else "missed"])
-    return markdown(["Goal", "Seen", ""], rows) if rows else ""
+def errors(windows: list[dict], peer: str) -> int:
+    return sum(window["errors"].get(peer, 0) for window in windows)
 
 
-def _scenario(summary: Summary, scenario: Scenario) -> str:
-    rate = "MB/s" if scenario.bulk else "req/s"
-    head = ["", rate, "CPU µs/req", "user + system", "p50 / p99 / p99.9 ms", "CPU busy", "resident MB"]
-    half = any(summary.runs(scenario, peer, True) for peer in summary.peers)
-    head += ["p50 / p99 / p99.9 ms at half load"] if half else []
-    head += ["errors"]
-    rows = [_row(summary, scenario, peer, half) for peer in summary.peers if summary.runs(scenario, peer)]
-    return f"### {scenario.title} (`{scenario.name}`)\n\n{markdown(head, rows)}"
+def cpu_cell(windows: list[dict], peer: str) -> str:
+    own = [window for window in windows if peer in window["us"]]
+    if not own:
+        return "–"
+    if errors(own, peer):
+        return f"{errors(own, peer)} failed requests"
+    if peer == own[0]["unit"]:
+        first_group = [window["us"][peer] for window in own if window["us"].keys() == own[0]["us"].keys()]
+        return f"1 ({statistics.median(first_group):.0f} µs)"
+    return spread(ratios(own, peer)) + (" †" if any(window["busy"] > _SATURATED for window in own) else "")
 
 
-def _row(summary: Summary, scenario: Scenario, peer: str, half: bool) -> list[str]:
-    def median(figure: str) -> float:
-        return summary.median(scenario, peer, figure) or 0
+def cpu_tables(figures: dict, jars: list[str]) -> str:
+    """Formats the result of `cpu.measure`. The goals apply to the last jar."""
+    peers, warmup = figures["peers"], figures["warmup"]
+    names, unit = [title(peer) for peer in peers], title(peers[0])
+    rows = [
+        [BY_NAME[name].title, *(cpu_cell(windows, peer) for peer in peers), _goal(name, windows, jars[-1])]
+        for name, windows in figures["scenarios"].items()
+    ]
+    tables = [markdown([f"CPU time per request, {unit} = 1", *names, "Goal"], rows)]
+    if warmup:
+        rows = [[title(jar), *(cpu_cell(windows, jar) for windows in warmup.values())] for jar in jars]
+        tables.append(markdown([f"The site while Java warms up, {unit} = 1", *warmup], rows))
+    if any("†" in table for table in tables):
+        tables.append(f"† The shared CPU was more than {100 * _SATURATED:.0f} % busy, so this figure may be too low.")
+    rows = [
+        [moment, *(memory_cell(*sizes[peer]) if peer in sizes else "–" for peer in peers)]
+        for moment, sizes in figures["memory"].items()
+    ]
+    return "\n\n".join([*tables, markdown(["Resident MB (not backed by files)", *names], rows)])
 
-    def latencies(at_half: bool) -> str:
-        if at_half and not summary.kept_up(scenario, peer):
-            return "more than it can do"
-        values = [summary.median(scenario, peer, figure, at_half) for figure in ("p50", "p99", "p999")]
-        return " / ".join(f"{value / 1000:.2f}" if value else "–" for value in values)
 
-    row = [title(peer), f"{median('mbps' if scenario.bulk else 'rps'):,.0f}", f"{median('cpu_us'):.1f}"]
-    row += [f"{median('user_us'):.1f} + {median('system_us'):.1f}", latencies(False), f"{median('busy'):.0%}"]
-    row += [f"{median('resident_kib') / 1024:.0f}"]
-    row += [latencies(True)] if half else []
-    return [*row, str(summary.errors(scenario, peer))]
+def memory_cell(resident: float, anonymous: float) -> str:
+    return f"{resident:.0f} ({anonymous:.0f})"
+
+
+def _goal(scenario: str, windows: list[dict], jar: str) -> str:
+    goal = BY_NAME[scenario].goal
+    if goal is None or windows[0]["unit"] != "nginx":
+        return "–"
+    met = statistics.median(ratios(windows, jar)) <= goal and not errors(windows, jar)
+    return f"{goal:.2f}, {'met' if met else 'missed'}"
+
+
+def tables(part: dict) -> str:
+    """Formats one part of a results file."""
+    return cpu_tables(part["figures"], list(part["jars"])) if part.get("figures") else part.get("table", "")
+
+
+def report(parts: dict[str, dict]) -> str:
+    paragraphs = []
+    for name, part in parts.items():
+        facts = {**part["machine"], **part["versions"], **part["jars"]}
+        paragraphs += [f"## {name} ({part['date']}, {part['seconds']} s)"]
+        paragraphs += [", ".join(f"{key}: {value}" for key, value in facts.items()), tables(part)]
+        paragraphs += [f"FAILED: {part['failure']}"] if "failure" in part else []
+    return "\n\n".join(filter(None, paragraphs))

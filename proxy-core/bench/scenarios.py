@@ -1,9 +1,19 @@
-"""What is measured: one request after another, each kind of load by its name."""
+"""The kinds of load. All have a fixed rate that is well below saturation, as on a real site."""
 
 from dataclasses import dataclass
 
 # The name by which the load asks for the application; every peer routes by it and knows no other.
 HOST = "bench.example.com"
+
+
+@dataclass(frozen=True)
+class Clients:
+    """Clients of one kind, which send `connections` × `requests` requests a second."""
+
+    connections: int
+    requests: int
+    streams: int = 0  # concurrent requests of an HTTP/2 connection; 0 for HTTP/1.1
+    kept: bool = True  # if false, each connection closes after its requests, and new ones arrive every second
 
 
 @dataclass(frozen=True)
@@ -14,31 +24,19 @@ class Scenario:
     title: str
     protocol: str  # "http", "https": the peer reads requests; "tcp": it only passes bytes; "files": it has no origin;
     # "gzip": it compresses the origin's responses; "h3": as "https", by HTTP/3
-    path: str  # what the origin is asked for
-    connections: int  # clients at a time
-    close: bool = False  # a new connection for each request
-    bulk: bool = False  # throughput counts, not the number of requests
-    half_load: bool = False  # latency is measured at half of nginx's maximum too
-    streams: int = 0  # requests at a time on each connection, by HTTP/2; 0 for HTTP/1.1
-    pause_ms: int = 0  # of each connection before each request, except during the warm-up
-    header: str = ""  # one more line of each request, by wrk
-    visits: bool = False  # browsers come and go at a fixed rate (`VISITORS`)
+    clients: list[Clients]
+    paths: tuple[str, ...] = ("/small",)
+    headers: tuple[str, ...] = ()
+    goal: float | None = None  # our CPU time per request at most, as a multiple of nginx's
+    training_seconds: int = 15  # of load that is not measured, in which a JVM compiles the code for this scenario
 
     def encrypted(self) -> bool:
         return self.protocol in ("https", "h3")
 
-
-@dataclass(frozen=True)
-class Visitors:
-    """Browsers of one kind. Each makes a full TLS handshake, sends its requests, and leaves."""
-
-    per_second: int
-    requests: int
-    streams: int  # requests at a time by HTTP/2; 0 for HTTP/1.1
+    def rate(self) -> int:
+        return sum(clients.connections * clients.requests for clients in self.clients)
 
 
-# Together 3,000 requests a second, which even the slowest peer can do.
-VISITORS = (Visitors(40, 50, 6), Visitors(50, 20, 0))
 # Each visitor asks for these in turn.
 VISITED = ("/10k", "/small", "/small", "/10k", "/small", "/100k", "/small", "/10k", "/small", "/small")
 BROWSER_HEADERS = (
@@ -54,64 +52,27 @@ BROWSER_HEADERS = (
     "sec-fetch-site: same-origin",
 )
 
-ALL = [
-    Scenario("site", "A site: browsers by HTTP/2 and HTTP/1.1, TLS, 128 B to 100 KB", "https", "/10k", 0, visits=True),
-    Scenario("small", "HTTP keep-alive, 128 B", "http", "/small", 64, half_load=True),
-    Scenario("10k", "HTTP keep-alive, 10 KB", "http", "/10k", 64),
-    Scenario("1m", "HTTP keep-alive, 1 MB", "http", "/1m", 16, bulk=True),
-    Scenario("close", "HTTP, connection per request, 128 B", "http", "/small", 64, close=True),
-    Scenario("1000", "HTTP, 1,000 keep-alive connections, 128 B", "http", "/small", 1000),
-    Scenario("tcp-small", "TCP, 128 B request and response", "tcp", "/small", 64, half_load=True),
-    Scenario("tcp-bulk", "TCP, 1 MB responses", "tcp", "/1m", 16, bulk=True),
-    Scenario("tls", "HTTPS keep-alive, 128 B", "https", "/small", 64),
-    Scenario("handshake", "HTTPS, full handshake per request, 128 B", "https", "/small", 32, close=True),
-    Scenario("h2", "HTTP/2 by TLS, 8 connections of 16 streams, 128 B", "https", "/small", 8, streams=16),
-    Scenario("h2-64", "HTTP/2 by TLS, 64 connections of one stream, 128 B", "https", "/small", 64, streams=1),
-    Scenario("h3", "HTTP/3, 2 connections with as many streams as allowed, 128 B", "h3", "/small", 2),
-    Scenario("files-10k", "A file of 10 KB", "files", "/files/10k", 64),
-    Scenario("files-1m", "A file of 1 MB", "files", "/files/1m", 16, bulk=True),
-    # Scrimp LB compresses for at most half of its time, and sends the rest uncompressed. The pause keeps it below that.
-    Scenario("gzip", "50 KB of HTML, compressed with gzip at level 4", "gzip", "/gzip/50k", 4, pause_ms=24),
+_BROWSERS = [Clients(10, 50, streams=6, kept=False), Clients(10, 20, kept=False)]
+_STEADY = [Clients(20, 50)]
+
+# What the README shows. One process serves them in this order.
+HEADLINE = [
+    Scenario("site", "A site: TLS, HTTP/2 and 1.1, mixed sizes", "https", _BROWSERS, VISITED, BROWSER_HEADERS, goal=1),
+    Scenario("small", "HTTP keep-alive", "http", _STEADY, goal=1),
+    Scenario("tls", "HTTPS keep-alive", "https", _STEADY, goal=1),
+    Scenario("h2", "HTTP/2", "https", [Clients(20, 50, streams=6)], goal=1),
+    Scenario("100k", "HTTP/2, 100 KB", "https", [Clients(5, 20, streams=6)], ("/100k",), training_seconds=4),
+    Scenario("close", "A connection per request", "http", [Clients(250, 1, kept=False)], goal=1.25, training_seconds=30),
+    Scenario("handshake", "A TLS handshake per request", "https", [Clients(50, 1, kept=False)]),
+    Scenario("tcp-small", "TCP", "tcp", _STEADY),
+    Scenario("file", "A static file of 10 KB", "files", _STEADY, ("/files/10k",)),
 ]
-
-BY_NAME = {scenario.name: scenario for scenario in ALL}
-
-# What the README shows. HTTP/2 comes after other traffic, as it does on a real site.
-HEADLINE = ["site", "small", "tls", "h2", "close", "tcp-small"]
-
-# Enough for a quick look, and for the build: the two whose figures matter most.
-QUICK = ["small", "tcp-small"]
-
-
-@dataclass(frozen=True)
-class Goal:
-    """The most that our figure may be, as a multiple of a peer's."""
-
-    scenario: str
-    figure: str  # "cpu": CPU time a request; "half_p99": p99 at half load
-    peer: str
-    most: float
-    memory: str = ""  # holds only for this limits.memory
-
-    def words(self) -> str:
-        what = "p99 at half load" if self.figure == "half_p99" else "CPU a request"
-        return f"{self.scenario}: {what} at most {self.most:.2f} of {self.peer}'s"
-
-
-# CPU a request with 128m and with 256m.
-_OF_NGINX = {"small": (1, 0.85), "tls": (1, 0.8), "h2": (0.9, 0.7), "close": (1.1, 1), "tcp-small": (1.05, 1)}
-
-GOALS = [
-    *(
-        Goal(scenario, "cpu", "nginx", most, memory)
-        for scenario, both in _OF_NGINX.items()
-        for memory, most in zip(("128m", "256m"), both, strict=True)
-    ),
-    Goal("small", "half_p99", "nginx", 1.20),
-    Goal("tcp-bulk", "cpu", "nginx", 0.75),
-    Goal("handshake", "cpu", "nginx", 0.90),
-    Goal("h3", "cpu", "caddy", 0.70),
-    Goal("files-10k", "cpu", "nginx", 1.20),
-    Goal("files-1m", "cpu", "nginx", 1.20),
-    Goal("gzip", "cpu", "nginx", 1.10),
+_FURTHER = [
+    Scenario("1m", "HTTP keep-alive, 1 MB", "http", [Clients(5, 10)], ("/1m",)),
+    Scenario("1000", "1,000 keep-alive connections", "http", [Clients(1000, 2)]),
+    Scenario("tcp-bulk", "TCP, 1 MB", "tcp", [Clients(5, 10)], ("/1m",)),
+    Scenario("file-1m", "A static file of 1 MB", "files", [Clients(5, 10)], ("/files/1m",)),
+    Scenario("gzip", "50 KB of HTML, compressed", "gzip", [Clients(2, 20)], ("/gzip/50k",), ("accept-encoding: gzip",)),
+    Scenario("h3", "HTTP/3", "h3", [Clients(1, 500, kept=False)]),
 ]
+BY_NAME = {scenario.name: scenario for scenario in HEADLINE + _FURTHER}

@@ -5,29 +5,30 @@ import re
 import signal
 import subprocess
 import time
+from contextlib import ExitStack
 from pathlib import Path
 
+import procfs
 import tools
-from bench import Bench, Plan, Running
 from failure import Failure
-from procfs import busiest_thread
+from peers import Peer
 from scenarios import Scenario
+from stage import Running, Stage
 
+_SECONDS = 5
 # What is rarer than once in so many requests belongs to the connections, not to the requests.
 _RARE = 100
 _ATTACH_SECONDS = 10
 
 
-def count(plan: Plan, say) -> None:
+def count(peers: list[Peer], scenarios: list[Scenario], say) -> None:
     strace = tools.path_of("strace")
-    with Bench(plan) as bench:
-        for i, scenario in enumerate(plan.scenarios):
-            for running in bench.of(scenario):
-                # Compiled code makes the same calls as interpreted, but batches of events are others when it is slow.
-                bench.warm_up(scenario, running, i == 0)
-                requests, calls = _trace(strace, bench, running, scenario, plan.seconds)
-                if not requests:
-                    raise Failure(f"{running.peer.name} answered nothing under strace; give it more time by --duration")
+    with ExitStack() as stack:
+        stage = Stage(stack)
+        everyone = [stage.start(peer, scenarios) for peer in peers]
+        for scenario in scenarios:
+            for running in (running for running in everyone if scenario.protocol in running.peer.protocols):
+                requests, calls = scenario.rate() * _SECONDS, _trace(strace, stage, running, scenario)
                 each = sum(calls.values()) / requests
                 say(f"\n{running.peer.name}, {scenario.title}: {each:.2f} a request of {requests:,}")
                 for name, times in sorted(calls.items(), key=lambda call: -call[1]):
@@ -35,21 +36,27 @@ def count(plan: Plan, say) -> None:
                         say(f"  {name:16}{times / requests:8.2f}")
 
 
-def _trace(strace: str, bench: Bench, running: Running, scenario: Scenario, seconds: int) -> tuple[int, dict[str, int]]:
+def _trace(strace: str, stage: Stage, running: Running, scenario: Scenario) -> dict[str, int]:
+    # This load warms the proxy up, and shows which thread forwards.
+    before = procfs.working(running.process.pid)
+    stage.load.send(scenario, [running.port(scenario)], _SECONDS)
+    after = procfs.working(running.process.pid)
+    busiest = max(after, key=lambda thread: after[thread] - before.get(thread, 0))
     directory: Path = running.site.directory
     counts, messages = directory / "strace-counts", directory / "strace-messages"
     with open(messages, "wb") as output:
         # One thread only: every proxy here forwards in one, and strace would slow down a JVM's compiler for nothing.
-        command = [strace, "-c", "-o", str(counts), "-p", str(busiest_thread(running.process.pid))]
+        command = [strace, "-c", "-o", str(counts), "-p", str(busiest)]
         tracer = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=output, stderr=output)
     try:
         _await_attached(tracer, messages)
-        figures, _ = bench.load.saturate(scenario, running.port(scenario), seconds)
+        if any(stage.load.send(scenario, [running.port(scenario)], _SECONDS)):
+            raise Failure(f"requests to {running.peer.name} failed under strace")
     finally:
         if tracer.poll() is None:
             tracer.send_signal(signal.SIGINT)
         tracer.wait(_ATTACH_SECONDS)
-    return figures.requests, _parse(counts.read_text())
+    return _parse(counts.read_text())
 
 
 def _await_attached(tracer: subprocess.Popen, messages: Path) -> None:

@@ -1,10 +1,12 @@
 """Which programs are needed, and the Debian package of each."""
 
 import os
+import re
 import shutil
 import subprocess
+from pathlib import Path
 
-from failure import Missing
+from failure import Failure, Missing
 
 PACKAGES = {
     "nginx": "nginx",
@@ -48,6 +50,21 @@ def java(chosen: str | None) -> str:
     if not found:
         raise Missing(f"{candidate} is no program; name a Java by --java or JAVA_HOME")
     return found
+
+
+def version(command: list[str]) -> str:
+    """Returns the first version number that a command prints."""
+    result = subprocess.run(command, capture_output=True, text=True, timeout=60, check=False)
+    found = re.search(r"\d+(\.\d+)+", result.stdout + result.stderr)
+    return found[0] if found else "unknown"
+
+
+def compile_c(source: str, output: Path, *flags: str) -> None:
+    """Compiles a C file of this directory."""
+    command = [path_of("cc"), "-O2", "-Wall", "-o", str(output), str(Path(__file__).with_name(source)), *flags]
+    result = subprocess.run(command, capture_output=True, text=True, timeout=60, check=False)
+    if result.returncode:
+        raise Failure(f"{source} does not compile: {result.stderr.strip()}")
 
 
 def nginx_stream_module() -> str | None:

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The benchmark in its quick mode against nginx. A machine that builds is no place to measure, so this finds only what
+ * A short run of the benchmark against nginx. A machine that builds is no place to measure, so this finds only what
  * is absurd: twice nginx's work.
  */
 @Tag(Part.TIMING)
@@ -29,7 +29,7 @@ class BenchmarkSmokeIT {
             Path.of("..", "proxy-core", "bench").toAbsolutePath().normalize();
     /** What the command exits with when it lacks a tool. */
     private static final int MISSING = 3;
-    /** Longer than the benchmark's own limit, {@code time_limit_seconds}, and its clearing up. */
+    /** Longer than a slow start and the further windows of {@code --until-ratio} in each scenario. */
     private static final int LIMIT_SECONDS = 660;
 
     /** TCP only in the full size. */
@@ -48,10 +48,10 @@ class BenchmarkSmokeIT {
     void costsAreNotAbsurdBesideNginx() throws Exception {
         Path results = directory.resolve("results.json");
         Scrimp benchmark = measure(results);
-        JsonNode summary = new ObjectMapper().readTree(results.toFile()).path("summary");
+        JsonNode summary = new ObjectMapper().readTree(results.toFile()).at("/parts/cpu/figures/summary");
         for (String scenario : SCENARIOS) {
             JsonNode ours = summary.path(scenario).path("scrimp");
-            double cpu = ours.path("best_cpu_ratio").path("nginx").asDouble();
+            double cpu = ours.path("ratio").asDouble();
             Figures.tell(
                     "benchmark smoke, " + scenario, String.format(Locale.ROOT, "CPU a request %.2f of nginx's", cpu));
             assertThat(ours.path("errors").asInt(-1))
@@ -72,7 +72,9 @@ class BenchmarkSmokeIT {
     private Scrimp measure(Path results) throws Exception {
         Scrimp benchmark = start(
                 DIRECTORY.resolve("run").toString(),
-                "--quick",
+                "--warmup=0",
+                "--windows=3",
+                "--seconds=1",
                 "--scenarios=" + String.join(",", SCENARIOS),
                 "--peers=nginx",
                 "--until-ratio=" + MOST_CPU,
