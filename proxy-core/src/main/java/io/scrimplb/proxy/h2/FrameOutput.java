@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Batches a connection's outgoing frames into one write at the end of the event loop iteration, or earlier if the
- * buffer fills up. The buffer exists only while frames are pending.
+ * buffer fills up. The buffer is held only while frames are pending.
  */
 final class FrameOutput {
     /** Receives events of the output. */
@@ -53,7 +53,7 @@ final class FrameOutput {
             present = frames;
         }
         if (present == null) {
-            present = channel.alloc().directBuffer(Math.max(FIRST_BYTES, count));
+            present = sending.borrowBatch(channel, Math.max(FIRST_BYTES, count));
             frames = present;
             watcher.dirty();
         }
@@ -76,8 +76,7 @@ final class FrameOutput {
             return;
         }
         watcher.sent(present.readableBytes());
-        sending.put(channel, present);
-        sending.flush(channel);
+        sending.sendNow(channel, present);
     }
 
     /** Drops the collected frames. Nothing is sent afterwards. */

@@ -13,8 +13,7 @@ import org.jspecify.annotations.Nullable;
  * channel at a time. It is confined to one event loop and must be flushed before the loop iteration ends.
  *
  * <p>Each loop has two instances. The one for plaintext channels writes directly to the socket where epoll allows it,
- * bypassing Netty. The one for TLS channels lets the TLS engine encrypt straight from the buffer, without an extra
- * copy.
+ * bypassing Netty. The one for TLS channels does the same through {@link DirectTls}.
  */
 public final class SendBuffer {
     /** The buffer size. Under the default limits, any message head fits, with room left for a short body. */
@@ -26,7 +25,12 @@ public final class SendBuffer {
      */
     private static final int COPIED_BYTES = 16 * 1024;
 
+    /** The size of the buffer that {@link #borrowBatch} lends: 64 KiB, and one more HTTP/2 frame with its header. */
+    static final int BATCH_BYTES = 81 * 1024;
+
     private final boolean direct;
+    private @Nullable DirectTls tls;
+    private ByteBuf batch = Unpooled.EMPTY_BUFFER;
 
     private ByteBuf buffer = Unpooled.EMPTY_BUFFER;
     private @Nullable Channel owner;
@@ -56,8 +60,26 @@ public final class SendBuffer {
             own(to, length);
             buffer.writeBytes(bytes);
             bytes.release();
-            return;
+        } else {
+            sendNow(to, bytes);
         }
+    }
+
+    /**
+     * Returns an empty buffer in which a channel can collect output while other channels send theirs. The caller must
+     * release it or pass it to {@link #sendNow} before the loop iteration ends.
+     *
+     * @param length the size to allocate if another channel has already borrowed the loop's reusable buffer
+     */
+    public ByteBuf borrowBatch(Channel to, int length) {
+        if (batch.capacity() == 0) {
+            batch = UnpooledByteBufAllocator.DEFAULT.directBuffer(BATCH_BYTES);
+        }
+        return batch.refCnt() == 1 ? batch.clear().retain() : to.alloc().directBuffer(length);
+    }
+
+    /** Sends {@code bytes} at once, after anything already buffered, and takes ownership of them. */
+    public void sendNow(Channel to, ByteBuf bytes) {
         own(to, 0);
         if (!direct) {
             owner = null;
@@ -70,9 +92,11 @@ public final class SendBuffer {
         int left = bytes.readableBytes();
         if (left == 0) {
             bytes.release();
-        } else if (!TightAllocator.isTight(left, Math.max(ReceiveBuffer.BYTES, wholeCapacity(bytes)))) {
+        } else if (bytes == batch
+                || !TightAllocator.isTight(left, Math.max(ReceiveBuffer.BYTES, wholeCapacity(bytes)))) {
             // Move the few unsent bytes to a small buffer. Queuing the large one would hold far more memory than the
-            // channel's write limit accounts for, because that limit counts only unsent bytes.
+            // channel's write limit accounts for, because that limit counts only unsent bytes. The batch buffer
+            // is never queued, because other channels need it.
             try {
                 write(to, copy(to, bytes));
             } finally {
@@ -117,8 +141,13 @@ public final class SendBuffer {
         return pendingBytes(channel) <= 0;
     }
 
-    /** Releases the shared buffer. Call this after the event loop has stopped. */
+    /** Releases the shared buffers. Call this after the event loop has stopped. */
     void close() {
+        if (tls != null) {
+            tls.close();
+        }
+        batch.release();
+        batch = Unpooled.EMPTY_BUFFER;
         buffer.release();
         buffer = Unpooled.EMPTY_BUFFER;
     }
@@ -178,8 +207,7 @@ public final class SendBuffer {
         buffer = Unpooled.EMPTY_BUFFER;
 
         try {
-            if (pendingBytes(to) < 0) {
-                behind.release();
+            if (pendingBytes(to) < 0 || encryptDirectly(to, held, behind)) {
                 return;
             }
             if (held.isReadable()) {
@@ -187,17 +215,28 @@ public final class SendBuffer {
                 to.write(held.retainedSlice(), to.voidPromise());
             }
             if (behind.isReadable()) {
-                to.write(behind, to.voidPromise());
+                to.write(behind.retain(), to.voidPromise());
             }
             to.flush();
 
         } finally {
+            behind.release();
             if (held.refCnt() == 1 && buffer.capacity() == 0) {
                 buffer = held.clear();
             } else {
                 held.release();
             }
         }
+    }
+
+    private boolean encryptDirectly(Channel to, ByteBuf first, ByteBuf second) {
+        if (!(to instanceof EpollSocketChannel socket)) {
+            return false;
+        }
+        if (tls == null) {
+            tls = new DirectTls();
+        }
+        return tls.send(socket, first, second);
     }
 
     private static void write(Channel to, ByteBuf bytes) {

@@ -51,6 +51,22 @@ class SendBufferTest {
     }
 
     @Test
+    void theBatchBufferIsLentToOneChannelAtATimeAndIsNeverQueued() {
+        EmbeddedChannel slow = new EmbeddedChannel();
+        ByteBuf batch = sending.borrowBatch(slow, 1);
+        ByteBuf meanwhile = sending.borrowBatch(consuming, 1);
+        String text = "x".repeat(batch.capacity());
+        sending.sendNow(slow, batch.writeBytes(text.getBytes(US_ASCII)));
+
+        ByteBuf afterwards = sending.borrowBatch(consuming, 1).writeByte('y');
+
+        assertThat(afterwards).isSameAs(batch).isNotSameAs(meanwhile);
+        assertThat(sent(slow)).isEqualTo(text);
+        meanwhile.release();
+        afterwards.release();
+    }
+
+    @Test
     void whatIsPutForAChannelLeavesInOnePieceAtItsFlush() {
         EmbeddedChannel channel = new EmbeddedChannel();
         put(channel, "head ");

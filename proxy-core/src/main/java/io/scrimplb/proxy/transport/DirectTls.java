@@ -1,0 +1,105 @@
+package io.scrimplb.proxy.transport;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.buffer.UnpooledByteBufAllocator;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.epoll.EpollSocketChannel;
+import io.netty.handler.ssl.SslHandler;
+import java.nio.ByteBuffer;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLEngineResult;
+import javax.net.ssl.SSLException;
+
+/**
+ * Encrypts data into a buffer that an event loop reuses, and writes it straight to the socket. Netty's TLS handler
+ * would allocate a buffer for each record and pass it through two queues. That handler remains responsible for
+ * handshakes, alerts, and any data that cannot be sent in this way. Confined to one event loop.
+ */
+final class DirectTls {
+    /** The largest amount of data in one TLS record (RFC 8446, 5.1). */
+    private static final int RECORD_BYTES = 16 * 1024;
+
+    /** The space needed to encrypt a record, including its header and the largest overhead (RFC 5246, 6.2.3). */
+    private static final int RECORD_SPACE_BYTES = RECORD_BYTES + 2048 + 5;
+
+    /** The buffer size, which is enough for a full batch of HTTP/2 frames. */
+    private static final int BYTES = SendBuffer.BATCH_BYTES + RECORD_SPACE_BYTES;
+
+    private ByteBuf records = Unpooled.EMPTY_BUFFER;
+
+    /**
+     * Sends as much as possible of two consecutive pieces of data, and advances their reader indexes accordingly.
+     * Nothing is sent during the handshake or while the channel has queued output.
+     *
+     * @return true if everything was sent. Otherwise, the caller must write the remaining data to the channel and flush
+     *     it, even if no data remains
+     */
+    boolean send(EpollSocketChannel channel, ByteBuf first, ByteBuf second) {
+        ChannelHandlerContext context = channel.pipeline().context(SslHandler.class);
+        // The buffer is in use if this call comes from a handler that was run by queueUnsent().
+        if (context == null || records.isReadable() || !DirectSocket.canWrite(channel)) {
+            return false;
+        }
+        SslHandler tls = (SslHandler) context.handler();
+        if (!tls.handshakeFuture().isSuccess()) {
+            return false;
+        }
+        if (records.capacity() == 0) {
+            records = UnpooledByteBufAllocator.DEFAULT.directBuffer(BYTES, BYTES);
+        }
+        if (!records.hasMemoryAddress()) {
+            return false;
+        }
+        try {
+            boolean encrypted = encrypt(tls.engine(), first) && encrypt(tls.engine(), second);
+            DirectSocket.write(channel, records);
+            boolean sent = encrypted && !records.isReadable();
+            queueUnsent(context);
+            return sent;
+        } catch (SSLException | OutOfMemoryError e) {
+            // Some records are lost, so the peer could not decrypt any later ones.
+            context.fireExceptionCaught(e);
+            LingeringClose.reset(channel);
+            return false;
+        } finally {
+            records.clear();
+        }
+    }
+
+    /** Returns false if the buffer is full, or if the engine needs the attention of the TLS handler. */
+    private boolean encrypt(SSLEngine engine, ByteBuf data) throws SSLException {
+        while (data.isReadable()) {
+            if (records.writableBytes() < RECORD_SPACE_BYTES || data.nioBufferCount() != 1) {
+                return false;
+            }
+            ByteBuffer from = data.internalNioBuffer(data.readerIndex(), Math.min(data.readableBytes(), RECORD_BYTES));
+            SSLEngineResult result =
+                    engine.wrap(from, records.internalNioBuffer(records.writerIndex(), records.writableBytes()));
+            data.skipBytes(result.bytesConsumed());
+            records.writerIndex(records.writerIndex() + result.bytesProduced());
+            if (result.bytesConsumed() == 0
+                    || result.getHandshakeStatus() != SSLEngineResult.HandshakeStatus.NOT_HANDSHAKING) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /**
+     * Queues the bytes that the socket did not accept, bypassing the TLS handler. They are queued in small pieces,
+     * because a slow peer frees memory and counts as making progress only when it has received a whole piece.
+     */
+    private void queueUnsent(ChannelHandlerContext tls) {
+        while (records.isReadable()) {
+            int length = Math.min(records.readableBytes(), RECORD_BYTES);
+            tls.write(tls.alloc().directBuffer(length).writeBytes(records, length), tls.voidPromise());
+        }
+    }
+
+    /** Releases the buffer. Call this after the event loop has stopped. */
+    void close() {
+        records.release();
+        records = Unpooled.EMPTY_BUFFER;
+    }
+}
