@@ -2,15 +2,18 @@
 
 import ctypes
 import http.client
+import http.server
 import json
 import os
 import re
 import signal
+import socketserver
 import statistics
 import subprocess
 import tempfile
 import threading
 import time
+from collections import Counter
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor, wait
 from contextlib import ExitStack
@@ -25,14 +28,37 @@ from failure import Failure
 from process import Process
 
 _MONTH_SECONDS = 30 * 24 * 3600
+_ALONE = "one process with ten applications"
 # What is measured, with the goals for the share of a core and the traffic.
 _KINDS = {
     "load balancer of a cluster of six": ("0.3", "3"),
     "backend of a cluster of six": ("0.3", "1"),
-    "one process with ten applications": ("0.3", ""),
+    _ALONE: ("0.3", ""),
     "load balancer of one tunnel": ("0.3", "3"),
     "backend behind a tunnel": ("0.3", "1"),
 }
+
+
+class _Engine(http.server.BaseHTTPRequestHandler):
+    """Answers like a Docker daemon with three labelled containers, which use the network of the host."""
+
+    def do_GET(self) -> None:
+        ports = [str(port) for port in range(8006, 8009)]
+        answers: dict[str, object] = {"/containers/json?all=1": [{"Id": port, "State": "running"} for port in ports]}
+        for port in ports:
+            answers[f"/containers/{port}/json"] = {
+                "Id": port,
+                "Name": f"/container{port}",
+                "State": {"Status": "running"},
+                "HostConfig": {"NetworkMode": "host"},
+                "Config": {"Labels": {"scrimp.domains": f"container{port}.example.com", "scrimp.port": port}},
+            }
+        self.send_response_only(200)
+        self.end_headers()
+        if self.path == "/events":
+            self.rfile.read()  # There are no events, so wait until the client disconnects.
+        else:
+            self.wfile.write(json.dumps(answers.get(self.path, {})).encode())
 
 
 class _Network:
@@ -92,6 +118,28 @@ class _Network:
         command += [f"--app={name}-{i}={8000 + i},{name}-{i}.example.com" for i in range(applications)]
         return self.start(number, command, f"{role}{number}")
 
+    def alone(self, number: int) -> Process:
+        """Starts a load balancer with six ports in `apps.d`, three containers and a directory of static files."""
+        self.machine(number, 9)
+        home = self.directory / str(number)
+        definitions, site, socket, file = (home / name for name in ("apps.d", "site", "docker.sock", "scrimp.json"))
+        definitions.mkdir()
+        site.mkdir()
+        (site / "index.html").write_text("ok")
+        for i in range(6):
+            (definitions / f"app{i}.yaml").write_text(f"port: {8000 + i}\ndomains: app{number}-{i}.example.com\n")
+        engine = self._stack.enter_context(socketserver.ThreadingUnixStreamServer(str(socket), _Engine))
+        threading.Thread(target=engine.serve_forever, daemon=True).start()
+        self._stack.callback(engine.shutdown)
+        settings = {"backend-config": {"application-config-dir": str(definitions)}}
+        file.write_text(json.dumps(json.loads(self.file.read_text()) | settings))
+        command = ["env", f"DOCKER_HOST=unix://{socket}", self.java, *self.options["lb"], "-jar", str(self.jar), "lb"]
+        command += ["-c", str(file), "--docker", f"--app=site={site},site.example.com"]
+        process = self.start(number, command, f"lb{number}")
+        for name in (f"app{number}-0", "container8006", "site"):
+            _until(lambda: self.get(number, "127.0.0.1", "-H", f"Host: {name}.example.com"), process)
+        return process
+
     def get(self, number: int, url: str, *flags: str) -> str:
         """The body of a good answer; empty for anything else."""
         return _output([*self.inside(number), tools.path_of("curl"), "-sf", "--noproxy", "*", "-m", "5", *flags, url])
@@ -125,16 +173,16 @@ def _until(condition: Callable[[], object], process: Process, seconds: float = 1
 
 def _sites(net: _Network) -> dict[str, list[Process]]:
     """Starts the processes of all kinds, and returns when each application answers."""
-    firsts = {1: net.member(1, "lb", 0), 11: net.member(11, "lb", 10), 21: net.member(21, "lb", 0)}
+    firsts = {1: net.member(1, "lb", 0), 21: net.member(21, "lb", 0)}
     for number, first in firsts.items():
         _until(lambda: net.get(number, "127.0.0.1:9494/healthz"), first)
     second = net.member(2, "lb", 0, net.invitation(1, "lb"))
     hidden = net.member(22, "backend", 10, net.invitation(21, "backend"), "--tunnel=on")
     backends = {n: net.member(n, "backend", 2 + n % 2, net.invitation(1, "backend")) for n in range(3, 7)}
-    ways = [(lb, n, backends[n]) for lb in (1, 2) for n in backends] + [(11, 11, firsts[11]), (21, 22, hidden)]
+    ways = [(lb, n, backends[n]) for lb in (1, 2) for n in backends] + [(21, 22, hidden)]
     for lb, number, process in ways:
         _until(lambda: net.get(lb, "127.0.0.1", "-H", f"Host: app{number}-0.example.com"), process)
-    return dict(zip(_KINDS, ([firsts[1], second], [*backends.values()], [firsts[11]], [firsts[21]], [hidden])))
+    return dict(zip(_KINDS, ([firsts[1], second], [*backends.values()], [net.alone(11)], [firsts[21]], [hidden])))
 
 
 def _counters(process: Process) -> tuple[float, ...]:
@@ -146,6 +194,22 @@ def _counters(process: Process) -> tuple[float, ...]:
     device = procfs.first_line(f"/proc/{process.pid}/net/dev", "  eth0:").split()
     # The CPU clock of a process, as clock_getcpuclockid(3) names it. It includes threads that have ended.
     return time.monotonic(), time.clock_gettime(~process.pid << 3 | 2), wake_ups, int(device[1]) + int(device[9])
+
+
+def _threads(process: Process) -> Counter[str]:
+    """CPU seconds by thread name. The kernel cuts names to 15 characters."""
+    seconds: Counter[str] = Counter()
+    for task in Path(f"/proc/{process.pid}/task").iterdir():
+        nanoseconds = procfs.first_line(f"{task}/schedstat").partition(" ")[0]
+        seconds[procfs.first_line(f"{task}/comm")] += int(nanoseconds or 0) / 1e9
+    return seconds
+
+
+def _thread_table(used: dict[str, Counter[str]], seconds: float) -> str:
+    """The ten busiest threads, with a column for each jar."""
+    busiest = sum(used.values(), Counter()).most_common(10)
+    rows = [[name, *(f"{100 * threads[name] / seconds:.3f}" for threads in used.values())] for name, _ in busiest]
+    return report.markdown([f"Threads of {_ALONE}, % of a core", *used], rows)
 
 
 def _spread(values: list[float], digits: int) -> str:
@@ -162,10 +226,12 @@ def table(java: str, jars: dict[str, Path], say: Callable[[str], None], settle: 
         sites = dict(zip(jars, (future.result() for future in started)))
         time.sleep(settle)
         readings = {process: [] for site in sites.values() for kind in site.values() for process in kind}
+        before = {name: _threads(site[_ALONE][0]) for name, site in sites.items()}
         for period in range(4):
             time.sleep(seconds / 3 if period else 0)
             for process, values in readings.items():
                 values.append(_counters(process))
+        used = {name: _threads(site[_ALONE][0]) - before[name] for name, site in sites.items()}
     rows = []
     for kind, (cpu_goal, traffic_goal) in _KINDS.items():
         for name, site in sites.items():
@@ -173,7 +239,8 @@ def table(java: str, jars: dict[str, Path], say: Callable[[str], None], settle: 
             cpu, wake_ups, traffic = ([(b[i] - a[i]) / (b[0] - a[0]) for a, b in periods] for i in (1, 2, 3))
             cells = [_spread([100 * share for share in cpu], 2), cpu_goal, f"{max(0, statistics.median(wake_ups)):.0f}"]
             rows.append([kind, name, *cells, _spread([rate * _MONTH_SECONDS / 1e9 for rate in traffic], 2), traffic_goal])
-    return report.markdown(["Idle", "jar", "% of a core", "goal", "wake-ups a second", "GB a month, in and out", "goal"], rows)
+    head = ["Idle", "jar", "% of a core", "goal", "wake-ups a second", "GB a month, in and out", "goal"]
+    return report.markdown(head, rows) + "\n\n" + _thread_table(used, seconds)
 
 
 def _visit(net: _Network, times: list[float | None], end: threading.Event) -> None:
