@@ -321,8 +321,13 @@ public final class ProxyEngine implements ProxyServer {
         loops.dialer().addLocalEndpoints(finder);
     }
 
-    /**
-     * Returns the endpoints that the proxy refuses to connect to, grouped by application. Addresses are formatted as in
+    /** Returns a number that changes when an attempt to reach an endpoint fails or an endpoint's health changes. */
+public long healthFingerprint() {
+return compiled.healthFingerprint(System.nanoTime());
+}
+
+/**
+ * Returns the endpoints that the proxy refuses to connect to, grouped by application. Addresses are formatted as in
      * metrics.
      */
     public Map<String, Set<String>> refusedEndpoints() {

@@ -96,10 +96,11 @@ record ClusterStack(
         PartitionMerger merger = new PartitionMerger(discovery::targets, network::leadsIntoView, viewRules);
         FailureDetector failures = new FailureDetector(suspectsChanged);
         network.onSweep(() -> {
-            failures.check(network);
-            if (failures.suspectsAny()) {
-                merger.unsettle();
-            }
+            boolean hasOthers = failures.check(network);
+if (failures.suspectsAny()) {
+merger.unsettle();
+}
+return hasOthers;
         });
         SenderRules rules =
                 new SenderRules(spec.role(), failures::contains, whenConnected.andThen(peer -> merger.unsettle()));

@@ -124,10 +124,12 @@ final class FailureDetector extends FailureDetection {
      * Sends a heartbeat to each monitored member that we have not heard from recently. A member that leaves these
      * heartbeats unanswered for too long is suspected of having failed. Call this twice a second from a single thread.
      * Does not block.
-     */
-    void check(MemberNetwork network) {
-        if (!checking) {
-            return;
+     *
+ * @return whether the view has other members
+ */
+boolean check(MemberNetwork network) {
+if (!checking) {
+return everybody.size() > 1;
         }
         List<Address> silent = new ArrayList<>();
         List<Address> watched = HeartbeatPartners.watched(local_addr, everybody, suspects::contains);
@@ -142,7 +144,8 @@ final class FailureDetector extends FailureDetection {
         });
         if (!silent.isEmpty()) {
             timer.execute(() -> suspect(silent), false);
-        }
+}
+return everybody.size() > 1;
     }
 
     private long patienceMillis() {

@@ -64,7 +64,8 @@ final class Connections {
     private final DialAttempts dials = new DialAttempts();
     private final LostMembers lost = new LostMembers();
     private final RefusalLog refusals = new RefusalLog();
-    private long partialBytes;
+    private final Runnable onOpening;
+private long partialBytes;
     private volatile @Nullable Events events;
     private volatile boolean closing;
 
@@ -72,8 +73,10 @@ final class Connections {
      * Creates an empty set of connections.
      *
      * @param own the id of this member
-     */
-    Connections(UUID own) {
+     * @param onOpening called for each new connection, before its handshake
+ */
+Connections(UUID own, Runnable onOpening) {
+this.onOpening = onOpening;
         this.open = new OpenConnections(own, this::isViewed);
     }
 
@@ -106,7 +109,11 @@ final class Connections {
         return open.directWith(member);
     }
 
-    List<MemberConnection> allOpen() {
+    boolean isEmpty() {
+return opening.isEmpty() && open.isEmpty();
+}
+
+List<MemberConnection> allOpen() {
         return open.all();
     }
 
@@ -157,11 +164,13 @@ final class Connections {
     /** Registers a new outgoing connection. */
     void dialling(MemberConnection connection) {
         opening.add(connection);
+onOpening.run();
     }
 
     /** Registers a new incoming connection. If too many handshakes are in progress, aborts one handshake. */
     void accepted(MemberConnection newcomer, InetAddress from) {
         opening.add(newcomer);
+onOpening.run();
         MemberConnection victim = newcomers.enter(newcomer, from);
         if (victim != null) {
             refusals.refused(null, "too many new connections");

@@ -1,5 +1,7 @@
 package io.scrimplb.membership.transport;
 
+import java.util.concurrent.Future;
+import java.util.function.BooleanSupplier;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
 import io.netty.channel.nio.NioIoHandler;
@@ -59,7 +61,12 @@ public final class MemberNetwork implements AutoCloseable {
     private final @Nullable Tunnels tunnels;
     private final NetworkWatch watch;
     private final LongAdder unsent = new LongAdder();
-    private volatile Runnable afterSweep = () -> {};
+    private volatile BooleanSupplier afterSweep = () -> false;
+
+// Accessed only on the event loop.
+private @Nullable Future<?> sweeps;
+private boolean alone;
+
 
     private MemberNetwork(
             MembershipSpec spec, @Nullable Credentials credentials, ProtocolVersions versions, ClusterEventLoops group)
@@ -78,7 +85,7 @@ public final class MemberNetwork implements AutoCloseable {
         this.address = MemberAddress.create(id, spec.role(), spec.memberName(), new InetSocketAddress(at, port));
         this.self = new ControlMessage.Self(
                 id, spec.role(), MemberAddress.decode(address).orElseThrow().name(), new InetSocketAddress(at, port));
-        this.connections = new Connections(id);
+        this.connections = new Connections(id, this::resumeSweeps);
         this.tunnels =
                 credentials == null ? null : new Tunnels(credentials, handshakes, trust.orElseThrow(), connections);
         JoinPolicy policy = new JoinPolicy(spec.clusterName(), versions, self, Clock.systemUTC());
@@ -89,9 +96,25 @@ public final class MemberNetwork implements AutoCloseable {
         // Start accepting only now, because connections need all the fields above.
         server.config().setAutoRead(true);
         this.watch = new NetworkWatch(loop, connections, listenAddresses(spec));
-        loop.scheduleWithFixedDelay(
-                this::sweep, LinkMonitor.CHECK_MILLIS, LinkMonitor.CHECK_MILLIS, TimeUnit.MILLISECONDS);
-    }
+        loop.execute(() -> scheduleSweeps(false));
+}
+
+/** A member that is alone has no link to check, so it sweeps only as often as it checks its own addresses. */
+private void scheduleSweeps(boolean isAlone) {
+long millis = LinkMonitor.CHECK_MILLIS * (isAlone ? NetworkWatch.CALM_SWEEPS : 1);
+Future<?> previous = sweeps;
+sweeps = loop.scheduleWithFixedDelay(this::sweep, millis, millis, TimeUnit.MILLISECONDS);
+alone = isAlone;
+if (previous != null) {
+previous.cancel(false);
+}
+}
+
+private void resumeSweeps() {
+if (alone) {
+scheduleSweeps(false);
+}
+}
 
     private void sweep() {
         try {
@@ -99,8 +122,11 @@ public final class MemberNetwork implements AutoCloseable {
             connections.sweep(now);
             trust.ifPresent(monitor -> monitor.sweep(now));
             links.check();
-            afterSweep.run();
-            watch.sweep();
+            boolean isAlone = !afterSweep.getAsBoolean() && connections.isEmpty();
+watch.sweep(alone);
+if (isAlone != alone) {
+scheduleSweeps(isAlone);
+}
         } catch (RuntimeException e) {
             LOG.error("checking the cluster's connections failed; trying again", e);
         } catch (OutOfMemoryError e) {
@@ -108,8 +134,11 @@ public final class MemberNetwork implements AutoCloseable {
         }
     }
 
-    /** Sets a task to run twice a second on the event loop. The task must not block. */
-    public void onSweep(Runnable task) {
+    /**
+ * Sets a task to run twice a second on the event loop. The task must not block. It returns whether the view has other
+ * members. If it has none and there is no connection, the task runs less often.
+ */
+public void onSweep(BooleanSupplier task) {
         afterSweep = task;
     }
 

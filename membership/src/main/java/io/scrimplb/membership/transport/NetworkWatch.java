@@ -26,7 +26,7 @@ final class NetworkWatch implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(NetworkWatch.class);
 
     /** The number of {@code sweep} calls per network check while nothing looks wrong. */
-    private static final int CALM_SWEEPS = 4;
+    static final int CALM_SWEEPS = 4;
 
     private final EventLoop loop;
     private final Connections connections;
@@ -101,12 +101,17 @@ final class NetworkWatch implements AutoCloseable {
      *
      * <p>An unanswered ping makes a check due at once, because the cause may be that this host has lost its IP address.
      * It must then reconnect quickly, before its peers declare it dead.
-     */
-    void sweep() {
+     *
+ * @param overdue whether the previous call was {@link #CALM_SWEEPS} usual intervals ago
+ */
+void sweep(boolean overdue) {
+if (listenAddresses.isEmpty() && checked.isEmpty() && connections.isEmpty()) {
+return;
+}
         long now = System.nanoTime();
         Set<InetAddress> used = new HashSet<>();
         List<BlackHoleDetector.Suspect> suspects = new ArrayList<>();
-        boolean due = ++sweeps >= CALM_SWEEPS;
+        boolean due = ++sweeps >= CALM_SWEEPS || overdue;
         for (MemberConnection connection : connections.all()) {
             InetAddress address = connection.local();
             if (address != null) {

@@ -131,7 +131,11 @@ final class OpenConnections {
         return all;
     }
 
-    /** Closes timed-out, idle and duplicate connections. */
+    boolean isEmpty() {
+return open.isEmpty();
+}
+
+/** Closes timed-out, idle and duplicate connections. */
     void sweep(long now) {
         for (MemberConnection connection : all()) {
             if (connection.overdue(now)) {

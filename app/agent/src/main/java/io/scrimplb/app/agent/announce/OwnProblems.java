@@ -55,7 +55,8 @@ final class OwnProblems implements Feature, MembershipEvents {
     // Accessed only on the thread that runs the checks.
     private @Nullable Announcement followed;
     private Map<Application, PortWatch.Place> places = Map.of();
-    private int watched;
+    private Set<PortWatch.Place> watchedPlaces = Set.of();
+private int watched;
     private int skipped;
     private MemberProblems sent = MemberProblems.NONE;
 
@@ -90,7 +91,8 @@ final class OwnProblems implements Feature, MembershipEvents {
     }
 
     private void check(Supplier<List<Problem>> source) {
-        Announcement now = announcer.announcement();
+        announcer.reportFailingTargets();
+Announcement now = announcer.announcement();
         boolean moved = viewChanged;
         viewChanged = false;
         boolean changed = moved || followed == null || followed.revision() != now.revision();
@@ -98,10 +100,14 @@ final class OwnProblems implements Feature, MembershipEvents {
                 && sent.problems().isEmpty()
                 && !sent.engineOutage()
                 && !announcer.hasEngineOutage()
-                && !ports.isBusy(System.nanoTime())
+                
                 && places.size() == watched
                 && sent.targets().equals(local.targets());
-        if (calm && ++skipped < CALM_CHECKS) {
+        if (calm && ports.isBusy(System.nanoTime())) {
+var unused = ports.look(watchedPlaces, System.nanoTime());
+calm = ports.silent().isEmpty();
+}
+if (calm && ++skipped < CALM_CHECKS) {
             return;
         }
         skipped = 0;
@@ -165,7 +171,8 @@ final class OwnProblems implements Feature, MembershipEvents {
             }
         });
         watched = expected.size();
-        var unused = ports.look(new HashSet<>(expected.values()), System.nanoTime());
+        watchedPlaces = new HashSet<>(expected.values());
+var unused = ports.look(watchedPlaces, System.nanoTime());
         List<Problem> found = new ArrayList<>();
         expected.forEach((application, at) -> {
             PortWatch.Silence silence = ports.silent().get(at);

@@ -43,6 +43,9 @@ import org.jspecify.annotations.Nullable;
  * see {@code mayBeReplacedBy} for the security rules.
  */
 final class ContainerTable {
+
+/** The precision of the time limits below. */
+static final Duration TICK = Duration.ofSeconds(1);
     /**
      * How long to wait for a replacement after an application's last container is deleted, before treating the
      * application as removed.
@@ -158,6 +161,9 @@ final class ContainerTable {
          * the application was discovered.
          */
         private Instant ownerReady;
+
+/** Whether {@code owner} had a ready container in the previous result. */
+private boolean ownerWasReady;
 
         /**
          * While the service that owns this application is not ready, a container of another service may take its
@@ -357,7 +363,8 @@ final class ContainerTable {
     }
 
     /**
-     * Computes the applications to announce. Call this after each change and about once per second.
+     * Computes the applications to announce. Call this after each change, again one {@link #TICK} later, and then at
+ * every tick while {@link #hasDeadlines} is true.
      *
      * @param connected whether the engine is responding. If it is not, no application is treated as removed
      */
@@ -366,7 +373,13 @@ final class ContainerTable {
             known.lastSeen = known.entries.isEmpty() && known.candidates.isEmpty() && connected ? known.lastSeen : now;
             known.lastReady = known.endpoints.isEmpty() ? known.lastReady : now;
             known.ownerSeen = known.hasContainerOfOwner() || !connected ? now : known.ownerSeen;
-            known.candidates = new ArrayList<>();
+            if (known.ownerWasReady && known.ownerReady.isBefore(now.minus(TICK))) {
+// No result is computed while nothing changes. A change is noticed within a tick, so the owner was ready
+// at least until then.
+known.ownerReady = now.minus(TICK);
+}
+known.ownerWasReady = false;
+known.candidates = new ArrayList<>();
             known.entries = new ArrayList<>();
             known.endpoints = new ArrayList<>();
         }
@@ -416,7 +429,22 @@ final class ContainerTable {
         return new Result(announced, problems.stream().distinct().toList(), containers);
     }
 
-    /** Registers a container as a potential endpoint of an application, and returns the application's name. */
+    /** Returns whether the passage of time alone can change the {@link #result} that was computed at {@code now}. */
+boolean hasDeadlines(Instant now) {
+for (Entry entry : entries.values()) {
+if (entry.signalled != null || (!entry.isUp() && now.isBefore(entry.since.plus(SLOW)))) {
+return true;
+}
+}
+for (Known known : applications.values()) {
+if (newestOf(known.owner, known).isEmpty() || (known.endpoints.isEmpty() && now.isBefore(known.lastReady.plus(REPLACEMENT)))) {
+return true;
+}
+}
+return !unreached().isEmpty();
+}
+
+/** Registers a container as a potential endpoint of an application, and returns the application's name. */
     private String add(Entry entry, Labelled application, Instant now) {
         String name = nameFor(entry, application.config());
         Known known = applications.computeIfAbsent(name, unknown -> new Known(application, now));
@@ -445,7 +473,8 @@ final class ContainerTable {
         newestOf(known.owner, known).ifPresent(newest -> {
             known.latest = newest.application();
             known.ownerCreated = newest.entry().container.created();
-            known.ownerReady = newest.way().isPresent() ? now : known.ownerReady;
+            known.ownerWasReady = newest.way().isPresent();
+known.ownerReady = known.ownerWasReady ? now : known.ownerReady;
         });
         if (known.standIn == null) {
             known.standIn = earlierStandIn(known).orElse(null);

@@ -55,10 +55,10 @@ public final class ContainerWatcher implements AutoCloseable {
      * How often to poll Podman for its containers. Polling is needed because Podman sends no event when a container
      * begins to stop.
      */
-    private static final Duration TICK = Duration.ofSeconds(1);
+    private static final Duration PODMAN_POLL = ContainerTable.TICK;
 
-    /** Number of ticks between polls of Docker's container list, in case an event was lost. */
-    private static final int DOCKER_TICKS = 30;
+    /** How often to poll Docker's container list, in case an event was lost. */
+    private static final Duration DOCKER_POLL = Duration.ofSeconds(30);
 
     /**
      * Maximum time that startup waits for the first container list. Without this wait, a restarted process would
@@ -134,7 +134,8 @@ public final class ContainerWatcher implements AutoCloseable {
     private boolean podman;
     private boolean isolated;
     private int failures;
-    private int ticks;
+    private boolean tickPlanned;
+private Worker.Scheduled polls = Worker.Scheduled.NONE;
 
     /** @param tunnels whether load balancers on other machines can reach this process through tunnels */
     public ContainerWatcher(DockerConfig config, Map<String, String> environment, boolean tunnels) {
@@ -154,7 +155,6 @@ public final class ContainerWatcher implements AutoCloseable {
             consumer = changed;
             connect();
         });
-        worker.every(TICK, this::tick);
         try {
             var unused = settled.await(FIRST_RESULT.toMillis(), TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {
@@ -250,6 +250,8 @@ public final class ContainerWatcher implements AutoCloseable {
      */
     private void describeEngine(boolean isPodman) {
         podman = isPodman;
+polls.cancel();
+polls = worker.every(podman ? PODMAN_POLL : DOCKER_POLL, this::poll);
         var unused = engine.get("/info")
                 .whenCompleteAsync(
                         (info, failure) -> {
@@ -265,14 +267,35 @@ public final class ContainerWatcher implements AutoCloseable {
                         worker);
     }
 
-    private void tick() {
-        if (listed && (podman || ++ticks % DOCKER_TICKS == 0)) {
-            list();
-        }
-        toInspect.addAll(undescribed.keySet());
-        toInspect.addAll(table.withUnknownImages());
-        update();
-    }
+    private void poll() {
+if (listed) {
+list();
+}
+}
+
+private void planTick() {
+if (!tickPlanned) {
+worker.after(ContainerTable.TICK, this::tick);
+tickPlanned = true;
+}
+}
+
+/** Repeats failed inspections and applies time limits. Ticks stop when neither is pending. */
+private void tick() {
+tickPlanned = false;
+boolean pending = true;
+try {
+Instant now = Instant.now();
+toInspect.addAll(undescribed.keySet());
+toInspect.addAll(table.withUnknownImages());
+inspectAndPublish();
+pending = !listed || table.hasDeadlines(now);
+} finally {
+if (pending) {
+planTick();
+}
+}
+}
 
     /**
      * Fetches the container list and inspects the containers whose state has changed. After an outage, inspects all
@@ -294,8 +317,11 @@ public final class ContainerWatcher implements AutoCloseable {
                                                 ? failure
                                                 : new IOException("the engine did not return a list of containers"));
                             } else if (!during.isDone()) {
-                                compare(list);
-                                update();
+                                boolean first = !listed;
+compare(list);
+if (first || !toInspect.isEmpty()) {
+update();
+}
                             }
                         },
                         worker);
@@ -350,6 +376,11 @@ public final class ContainerWatcher implements AutoCloseable {
     }
 
     private void update() {
+planTick();
+inspectAndPublish();
+}
+
+private void inspectAndPublish() {
         inspect();
         for (Port port : table.unreached()) {
             if (searches.putIfAbsent(port, 0) == null) {

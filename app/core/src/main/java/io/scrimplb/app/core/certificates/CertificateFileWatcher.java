@@ -25,6 +25,9 @@ public final class CertificateFileWatcher implements AutoCloseable {
      */
     static final Duration INTERVAL = Duration.ofSeconds(3);
 
+/** The interval is this many times longer if there are no files, so that only expiry dates are checked. */
+private static final int WITHOUT_FILES = 20;
+
     private static final Logger LOG = LoggerFactory.getLogger(CertificateFileWatcher.class);
 
     private final CertificateRegistry registry;
@@ -33,7 +36,7 @@ public final class CertificateFileWatcher implements AutoCloseable {
     private Map<CertificateFile, WatchedCertificate> watched = Map.of();
     private Set<String> loggedDates = Set.of();
     private final Worker worker = Worker.named("certificates");
-    private boolean polling;
+    private Worker.Scheduled polls = Worker.Scheduled.NONE;
 
     public CertificateFileWatcher(CertificateRegistry registry) {
         this(registry, INTERVAL);
@@ -56,10 +59,8 @@ public final class CertificateFileWatcher implements AutoCloseable {
             poll(true);
             // Start the timer even if there are no files to watch. The same timer logs the expiry warnings for all
             // certificates, including those obtained through ACME.
-            if (!polling) {
-                polling = true;
-                worker.every(interval, this::tick);
-            }
+            polls.cancel();
+polls = worker.every(files.isEmpty() ? interval.multipliedBy(WITHOUT_FILES) : interval, this::tick);
         }
     }
 

@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Watches an application directory and reports changes within two seconds. It uses the operating system's file events.
- * It also scans every second, because network file systems and containers do not report all events.
+ * It also scans periodically, because network file systems and containers do not report all events.
  *
  * <p>Each result is passed to the consumer as a {@code Reading}. {@link #start} delivers the first result on the
  * caller's thread before returning. Later results are delivered one at a time, on the watcher's daemon thread or in
@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class ApplicationDirectoryWatcher implements AutoCloseable {
     /** Time between two scans if there is no event. */
-    private static final Duration RESCAN = Duration.ofSeconds(1);
+    private static final Duration RESCAN = Duration.ofMillis(1_800);
     /** Time between two scans while a file appears to be partly written. */
     private static final Duration RESCAN_UNSETTLED = Duration.ofMillis(100);
     /** How long to wait for further events, because saving a file causes several. */
@@ -84,19 +84,21 @@ public final class ApplicationDirectoryWatcher implements AutoCloseable {
     }
 
     /**
-     * Waits until the directory changes or a scan is due, and then scans. If the consumer throws, the result is
-     * delivered again after the next scan.
-     */
-    private void poll() {
-        saveValidTexts();
-        try {
-            await();
-            register();
-        } catch (InterruptedException | ClosedWatchServiceException closed) {
-            return;
-        }
-        scanNow();
-    }
+     * Scans whenever the directory changes or a scan is due, until the watcher is closed. If the consumer throws, the
+ * worker calls this method again, and the result is delivered again after the next scan.
+ */
+private void poll() {
+try {
+while (true) {
+saveValidTexts();
+await();
+register();
+scanNow();
+}
+} catch (InterruptedException | ClosedWatchServiceException closed) {
+// The watcher has been closed.
+}
+}
 
     private synchronized void saveValidTexts() {
         lastValid.ifPresent(files -> files.save(scan.validTexts()));
@@ -109,8 +111,8 @@ public final class ApplicationDirectoryWatcher implements AutoCloseable {
         Reading reading = scan.scan();
         if (!reading.equals(last)) {
             consumer.accept(reading);
-            last = reading;
-        }
+}
+last = reading;
     }
 
     private void await() throws InterruptedException {
@@ -152,7 +154,7 @@ public final class ApplicationDirectoryWatcher implements AutoCloseable {
         try {
             return Optional.of(FileSystems.getDefault().newWatchService());
         } catch (IOException | UnsupportedOperationException none) {
-            LOG.debug("No file events on this system, scanning every second instead: {}", none.toString());
+            LOG.debug("No file events on this system, scanning periodically instead: {}", none.toString());
             return Optional.empty();
         }
     }

@@ -1,5 +1,10 @@
 package io.scrimplb.app.core.config;
 
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.DirectoryStream;
+import org.jspecify.annotations.Nullable;
+import java.util.Objects;
+import java.nio.file.attribute.FileTime;
 import io.scrimplb.app.core.config.ApplicationDirectory.FileReading;
 import io.scrimplb.app.core.config.ApplicationDirectory.Listing;
 import io.scrimplb.app.core.config.ApplicationDirectory.Reading;
@@ -56,7 +61,9 @@ final class DirectoryScan {
     private final Clock clock;
     private Map<String, KnownFile> known = new TreeMap<>();
     private Map<String, String> beforeRestart;
-    private boolean unsettled;
+    private @Nullable Cached cached;
+private @Nullable Map<String, String> validTexts;
+private boolean unsettled;
     private boolean first = true;
     private String identity = "";
     private Optional<Instant> missingSince = Optional.empty();
@@ -73,7 +80,16 @@ final class DirectoryScan {
     }
 
     /** File metadata used to detect a change without reading the file. */
-    private record Stamp(long size, Instant modified, String fileKey) {}
+    private record Stamp(Path file, long size, FileTime modified, @Nullable Object fileKey) {
+
+boolean isCurrent() {
+Stamp now = stamp(file);
+return size == now.size && modified.equals(now.modified) && Objects.equals(fileKey, now.fileKey);
+}
+}
+
+/** A result without problems, which stays valid until the names in the directory or one of the stamps change. */
+private record Cached(Reading reading, List<Path> names, List<Stamp> stamps) {}
 
     /**
      * What the previous scan found out about a file.
@@ -92,7 +108,49 @@ final class DirectoryScan {
      * after it has stopped changing, because someone may still be writing it.
      */
     Reading scan() {
-        Instant now = clock.instant();
+List<Path> names = names();
+if (cached != null && cached.names().equals(names) && areCurrent(cached.stamps())) {
+return cached.reading();
+}
+cached = null;
+validTexts = null;
+Instant now = clock.instant();
+List<Stamp> stamps = new ArrayList<>(List.of(stamp(directory.path())));
+Reading reading = scanFiles(now);
+known.values().forEach(file -> stamps.addAll(file.stamps()));
+boolean old = stamps.stream().allMatch(stamp -> stamp.modified().toInstant().isBefore(now.minus(TIME_PRECISION)));
+if (names != null && old && !unsettled && missingSince.isEmpty() && reading.problems().isEmpty()) {
+cached = new Cached(reading, names, stamps);
+}
+return reading;
+}
+
+/** Returns the names in the directory, or null if it cannot be listed or has too many to keep in memory. */
+private @Nullable List<Path> names() {
+List<Path> names = new ArrayList<>();
+try (DirectoryStream<Path> files = Files.newDirectoryStream(directory.path())) {
+for (Path file : files) {
+if (names.size() == ApplicationDirectory.MAX_FILES) {
+return null;
+}
+names.add(file);
+}
+return names;
+} catch (IOException | DirectoryIteratorException e) {
+return null;
+}
+}
+
+private static boolean areCurrent(List<Stamp> stamps) {
+for (Stamp stamp : stamps) {
+if (!stamp.isCurrent()) {
+return false;
+}
+}
+return true;
+}
+
+private Reading scanFiles(Instant now) {
         Listing listing = directory.list();
         unsettled = false;
         if (isMissing(listing)) {
@@ -177,13 +235,17 @@ final class DirectoryScan {
 
     /** Returns the last valid text of each file that defines applications, keyed by path. */
     Map<String, String> validTexts() {
+if (validTexts != null) {
+return validTexts;
+}
         Map<String, String> texts = new TreeMap<>();
         known.values().stream()
                 .map(KnownFile::inForce)
                 .filter(reading ->
                         !reading.applications().isEmpty() && !reading.text().isEmpty())
                 .forEach(reading -> texts.put(reading.file().toString(), reading.text()));
-        return texts;
+        validTexts = texts;
+return texts;
     }
 
     /** Returns whether a file appears to be partly written, in which case the next scan should follow soon. */
@@ -196,7 +258,7 @@ final class DirectoryScan {
         List<Stamp> stamps = stamps(file, named);
         boolean same = before.isPresent() && before.get().stamps().equals(stamps);
         boolean maybeChanged = stamps.stream()
-                .anyMatch(stamp -> Duration.between(stamp.modified(), now).abs().compareTo(TIME_PRECISION) < 0);
+                .anyMatch(stamp -> Duration.between(stamp.modified().toInstant(), now).abs().compareTo(TIME_PRECISION) < 0);
         // Always reread an invalid file. The operator may have fixed the error by changing a different, referenced
         // file.
         boolean good = before.isPresent() && before.get().latest().problems().isEmpty();
@@ -271,11 +333,10 @@ final class DirectoryScan {
     private static Stamp stamp(Path file) {
         try {
             BasicFileAttributes attributes = Files.readAttributes(file, BasicFileAttributes.class);
-            return new Stamp(
-                    attributes.size(), attributes.lastModifiedTime().toInstant(), String.valueOf(attributes.fileKey()));
+            return new Stamp(file, attributes.size(), attributes.lastModifiedTime(), attributes.fileKey());
         } catch (IOException unreadable) {
             // The error is reported when the file is read.
-            return new Stamp(-1, Instant.EPOCH, "");
+            return new Stamp(file, -1, FileTime.fromMillis(0), null);
         }
     }
 }

@@ -31,8 +31,8 @@ public final class PauseDetector {
     }
 
     /**
-     * Returns whether the process was paused and has not yet caught up with its peers. Must be called at least once a
-     * second, because a long gap between calls is taken to be a pause.
+     * Returns whether the process was paused and has not yet caught up with its peers. Must be called at least every two
+     * seconds, because a long gap between calls is taken to be a pause.
      */
     public synchronized boolean isStale() {
         long now = millis.getAsLong();

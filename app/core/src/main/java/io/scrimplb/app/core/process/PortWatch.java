@@ -152,7 +152,10 @@ public final class PortWatch<T> {
      * @return a future that completes when the results are available
      */
     public synchronized CompletableFuture<?> look(Set<T> wanted, long nowNanos) {
-        targets.keySet().retainAll(wanted);
+        if (wanted.isEmpty() && targets.isEmpty() && !skipped) {
+return probing;
+}
+targets.keySet().retainAll(wanted);
         silent.keySet().retainAll(wanted);
         skipped = !probing.isDone();
         if (skipped) {

@@ -1,5 +1,8 @@
 package io.scrimplb.app.core.process;
 
+import java.io.FileInputStream;
+import java.io.InputStream;
+import java.util.StringTokenizer;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -35,6 +38,10 @@ public final class SocketTable {
     private static final String LISTENING = "0A";
     private static final String UNCONNECTED = "07";
     private static final int WORD_DIGITS = 8;
+private static final String IN_USE = "inuse ";
+
+/** The number of bytes at the start of {@code sockstat} that include the count of TCP sockets. */
+private static final int COUNTS_BYTES = 64;
 
     private SocketTable() {}
 
@@ -74,12 +81,10 @@ public final class SocketTable {
         List<Entry> found = new ArrayList<>();
         for (String table : tables) {
             try {
-                found.addAll(
-                        table.startsWith("udp")
-                                ? read(table, columns -> columns[STATE].equals(UNCONNECTED), false)
-                                // The kernel lists listening TCP sockets first, so stop at the first socket in another
-                                // state. The table can be very long.
-                                : read(table, columns -> columns[STATE].equals(LISTENING), true));
+                // The kernel lists listening TCP sockets first, so stop at the first socket in another state. The table
+// can be very long.
+boolean tcp = table.startsWith("tcp");
+found.addAll(read(table, STATE, tcp ? LISTENING : UNCONNECTED, tcp).found());
             } catch (IOException e) {
                 // Discard the partial result. Callers would wrongly assume that it is complete.
                 return List.of();
@@ -126,25 +131,36 @@ public final class SocketTable {
                 : exact;
     }
 
-    /** Returns all IPv4 UDP sockets. */
-    public static List<Entry> datagramSockets() throws IOException {
-        return read("udp", columns -> true, false);
-    }
+    /**
+ * The result of a search of a table.
+ *
+ * @param examined the number of sockets in the table, which determines the cost of the search
+ */
+public record Search(List<Entry> found, int examined) {}
+
+/** Finds the UDP sockets that are connected to an IPv4 address. */
+public static Search datagramSocketsTo(InetAddress host) throws IOException {
+int word = ByteBuffer.wrap(host.getAddress()).order(ByteOrder.nativeOrder()).getInt();
+String prefix = HexFormat.of().withUpperCase().toHexDigits(word);
+return read("udp", REMOTE, prefix, false);
+}
 
     /**
-     * Reads the matching entries of a kernel socket table.
+     * Reads the entries of a kernel socket table in which the given column starts with {@code prefix}.
      *
      * @param first true if all matches are at the top of the table. Reading then stops at the first line that does not
      *     match
      */
-    private static List<Entry> read(String table, Predicate<String[]> wanted, boolean first) throws IOException {
+    private static Search read(String table, int column, String prefix, boolean first) throws IOException {
+int examined = 0;
         List<Entry> found = new ArrayList<>();
         try (BufferedReader lines = Files.newBufferedReader(TABLES.resolve(table), StandardCharsets.US_ASCII)) {
             // Skip the header line.
             lines.readLine();
             for (String line = lines.readLine(); line != null; line = lines.readLine()) {
-                String[] columns = line.strip().split(" +", -1);
-                if (columns.length > INODE && wanted.test(columns)) {
+                examined++;
+String[] columns = line.contains(prefix) ? columns(line) : new String[0];
+if (columns.length > INODE && columns[column].startsWith(prefix)) {
                     found.add(new Entry(
                             address(columns[LOCAL]), address(columns[REMOTE]), columns[USER], columns[INODE]));
                 } else if (first) {
@@ -153,24 +169,33 @@ public final class SocketTable {
             }
         } catch (NoSuchFileException e) {
             // This system is not Linux or has no IPv6.
-            return List.of();
-        }
-        return found;
-    }
+}
+return new Search(found, examined);
+}
+
+private static String[] columns(String line) {
+StringTokenizer words = new StringTokenizer(line, " ");
+List<String> columns = new ArrayList<>();
+while (columns.size() <= INODE && words.hasMoreTokens()) {
+columns.add(words.nextToken());
+}
+return columns.toArray(new String[0]);
+}
 
     /**
-     * Returns the machine's socket counts as an opaque string, or an empty string if they are unavailable. Comparing
+     * Returns the numbers of TCP sockets as an opaque string, or an empty string if they are unavailable. Comparing
      * two results is a cheap way to detect changes without reading a socket table.
      */
     static String counts() {
         StringBuilder counts = new StringBuilder();
         for (String file : List.of("sockstat", "sockstat6")) {
-            try {
-                for (String line : Files.readAllLines(TABLES.resolve(file), StandardCharsets.US_ASCII)) {
-                    // A line looks like "TCP: inuse 5 orphan 0 …". Drop everything after the "inuse" count.
-                    int end = line.indexOf(' ', line.indexOf("inuse ") + "inuse ".length());
-                    counts.append(line, 0, end < 0 ? line.length() : end);
-                }
+            try (InputStream in = new FileInputStream(TABLES + "/" + file)) {
+String text = new String(in.readNBytes(COUNTS_BYTES), StandardCharsets.ISO_8859_1);
+// The first count is in a line such as "TCP: inuse 5 orphan 0".
+int start = text.indexOf(IN_USE);
+if (start >= 0) {
+counts.append(new StringTokenizer(text.substring(start + IN_USE.length())).nextToken()).append(' ');
+}
             } catch (IOException e) {
                 // This system is not Linux or has no IPv6.
             }

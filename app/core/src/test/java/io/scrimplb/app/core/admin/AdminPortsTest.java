@@ -1,5 +1,9 @@
 package io.scrimplb.app.core.admin;
 
+import java.net.StandardProtocolFamily;
+import java.nio.channels.DatagramChannel;
+import java.util.ArrayList;
+import java.net.DatagramSocket;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -56,7 +60,21 @@ class AdminPortsTest {
 
     @Test
     @EnabledOnOs(OS.LINUX)
-    void aWildcardCoversAllAddressesOfThisHostAndNoOthers() throws Exception {
+    void aNewAddressIsKnownFromItsFirstMomentAlsoAmongManySockets() throws Exception {
+List<DatagramSocket> crowd = new ArrayList<>();
+try {
+while (crowd.size() <= AdminPorts.MAX_SOCKETS) {
+crowd.add(DatagramChannel.open(StandardProtocolFamily.INET).bind(new InetSocketAddress("127.0.0.9", 0)).socket());
+}
+anotherProcessKnowsTheAddressFromItsFirstMomentUntilItIsClosed();
+} finally {
+crowd.forEach(DatagramSocket::close);
+}
+}
+
+@Test
+@EnabledOnOs(OS.LINUX)
+void aWildcardCoversAllAddressesOfThisHostAndNoOthers() throws Exception {
         try (AdminServer server = start("0.0.0.0", 0)) {
             int port = server.address().getPort();
 

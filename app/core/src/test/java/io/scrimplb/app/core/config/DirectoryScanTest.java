@@ -72,7 +72,20 @@ class DirectoryScanTest {
     }
 
     @Test
-    void reportsErrorsOfTheFirstScanAtOnce() throws Exception {
+    void reusesTheResultUntilAFileChangesOrAppears() throws Exception {
+write(GOOD);
+clock.advance(Duration.ofMinutes(1));
+assertThat(scan.scan()).isSameAs(scan.scan());
+
+write(BETTER + " ");
+assertThat(ports(scan.scan())).containsExactly(2);
+
+Files.writeString(directory.resolve("b.yaml"), "port: 3");
+assertThat(ports(scan.scan())).containsExactly(2, 3);
+}
+
+@Test
+void reportsErrorsOfTheFirstScanAtOnce() throws Exception {
         write(BAD);
 
         assertThat(scan.scan().problems()).hasSize(1);

@@ -1,5 +1,6 @@
 package io.scrimplb.app.monitoring.report;
 
+import io.scrimplb.app.routing.balancer.LoadBalancerStatus.Activity;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.process.Worker;
@@ -29,11 +30,14 @@ public final class FleetMonitor implements Feature {
      */
     private static final int PAUSE_FACTOR = 100;
 
-    /** The maximum polling interval, which is also used while there are no requests or route changes. */
+    /** The polling interval while there are requests, but no endpoint fails and no route changes. */
+private static final Duration HEALTHY_PAUSE = Duration.ofSeconds(10);
+
+/** The maximum polling interval, which is also used while there are no requests or route changes. */
     private static final Duration LONGEST_PAUSE = Duration.ofSeconds(20);
 
     private final Supplier<Status> status;
-    private final LongSupplier activity;
+    private final Supplier<Activity> activity;
     private final BooleanSupplier settled;
     private final EventLog events;
     private final TrafficHistory history;
@@ -52,17 +56,16 @@ public final class FleetMonitor implements Feature {
     // Used only by the worker.
     private long pollNanos;
     private long polledAtNanos;
-    private long polledActivity;
+    private Activity polled = new Activity(0, 0);
     private boolean changing;
 
     /**
-     * @param activity supplies a counter that changes on every request and route update
      * @param settled tests whether the initial cluster state is known. Status changes are logged only from then on
      * @param closed supplies the names of the applications in maintenance mode
      */
     public FleetMonitor(
             Supplier<Status> status,
-            LongSupplier activity,
+            Supplier<Activity> activity,
             BooleanSupplier settled,
             EventLog events,
             TrafficHistory history,
@@ -113,13 +116,17 @@ public final class FleetMonitor implements Feature {
 
     private void poll() {
         long start = System.nanoTime();
-        long present = activity.getAsLong();
-        long pause = changing || present != polledActivity ? PAUSE_FACTOR * pollNanos : LONGEST_PAUSE.toNanos();
+        Activity present = activity.get();
+boolean changed = present.changes() != polled.changes();
+long pause = PAUSE_FACTOR * pollNanos;
+if (!changed && !changing) {
+pause = Math.max(pause, (present.traffic() == polled.traffic() ? LONGEST_PAUSE : HEALTHY_PAUSE).toNanos());
+}
         if (last == null ? !settled.getAsBoolean() : start - polledAtNanos < Math.min(pause, LONGEST_PAUSE.toNanos())) {
             return;
         }
-        changing = present != polledActivity;
-        polledActivity = present;
+        changing = changed;
+polled = present;
         polledAtNanos = start;
         Status now = status.get();
         if (last == null) {

@@ -45,7 +45,9 @@ public final class LoadBalancerStatus implements Feature {
     private final ReportedProblems reported = new ReportedProblems();
     private final ProblemMonitor problems;
     private volatile Supplier<List<Problem>> listed = List::of;
-    private volatile int problemsHash;
+    private int problemsHash;
+private long fingerprintedTraffic;
+private long healthFingerprint;
 
     /**
      * @param ownUsesDefaultPort whether any application on this machine has no explicit listen port
@@ -151,14 +153,28 @@ public final class LoadBalancerStatus implements Feature {
     }
 
     /**
-     * Returns a cheap fingerprint for detecting possible status changes. It changes with the routes, with the detected
-     * problems and with every request.
-     */
-    public long activity() {
-        long sum = System.identityHashCode(control.status()) + (long) problemsHash;
-        for (ListenerCounters listener : proxy.traffic().listeners()) {
-            sum += listener.bytesIn() + listener.bytesOut() + listener.connections();
-        }
-        return sum;
-    }
+     * Cheap fingerprints that tell whether the status is worth computing again.
+ *
+ * @param changes changes with the routes and the detected problems. While there is traffic, it also changes with the
+ *     failures and the health of the endpoints
+ * @param traffic changes with every request
+ */
+public record Activity(long changes, long traffic) {}
+
+public synchronized Activity activity() {
+long traffic = traffic();
+if (traffic != fingerprintedTraffic) {
+fingerprintedTraffic = traffic;
+healthFingerprint = proxy.healthFingerprint();
+}
+return new Activity(healthFingerprint + System.identityHashCode(control.status()) + problemsHash, traffic);
+}
+
+private long traffic() {
+long sum = 0;
+for (ListenerCounters listener : proxy.traffic().listeners()) {
+sum += listener.bytesIn() + listener.bytesOut() + listener.connections();
+}
+return sum;
+}
 }

@@ -1,5 +1,7 @@
 package io.scrimplb.app.routing.condition;
 
+import java.io.FileInputStream;
+import java.time.Duration;
 import com.sun.management.OperatingSystemMXBean;
 import io.scrimplb.membership.HostLoad;
 import java.io.IOException;
@@ -43,7 +45,11 @@ public final class HostLoadMeter {
     /** CPU utilization below which the host is measured only every five seconds. */
     private static final double IDLE_CPU = 0.2;
 
-    private static final int IDLE_SKIPS = 4;
+    /** The usual interval between measurements. */
+public static final Duration INTERVAL = Duration.ofSeconds(1);
+
+private static final Duration IDLE_INTERVAL = Duration.ofSeconds(5);
+private static final Duration ALONE_INTERVAL = Duration.ofSeconds(10);
 
     private final Path stat;
     private final Path memory;
@@ -51,7 +57,7 @@ public final class HostLoadMeter {
     private final OperatingSystemMXBean system = (OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();
     private long busyBefore;
     private long allBefore;
-    private int skips;
+    private double lastCpu = Double.NaN;
 
     public HostLoadMeter() {
         this(Path.of("/proc"));
@@ -76,22 +82,21 @@ public final class HostLoadMeter {
     }
 
     /**
-     * Measures the load if a measurement is due, and otherwise returns empty. Call this once per second. While the host
-     * is mostly idle, most calls skip the measurement.
-     */
-    public Optional<HostLoad> measureIfDue() {
-        if (skips > 0) {
-            skips--;
-            return Optional.empty();
-        }
-        Optional<HostLoad> load = measure();
-        skips = load.isPresent() && load.get().cpu() < IDLE_CPU ? IDLE_SKIPS : 0;
-        return load;
-    }
+     * Returns how long to wait before the next periodic measurement.
+ *
+ * @param alone whether the cluster has no other member, so that no requests can be shifted to a less busy host
+ */
+public Duration untilNextMeasurement(boolean alone) {
+if (alone && !Double.isNaN(lastCpu)) {
+return ALONE_INTERVAL;
+}
+return lastCpu < IDLE_CPU ? IDLE_INTERVAL : INTERVAL;
+}
 
     /** Returns the load since the previous call, or empty on the first call. */
     public Optional<HostLoad> measure() {
         double cpu = cpu();
+lastCpu = cpu;
         long[] bytes = memory();
         return Double.isNaN(cpu) || cpu < 0
                 ? Optional.empty()
@@ -104,7 +109,7 @@ public final class HostLoadMeter {
         if (!line.lookingAt()) {
             return system.getCpuLoad();
         }
-        String[] ticks = line.group(1).trim().split(" +");
+        String[] ticks = line.group(1).trim().split(" ", -1);
         long all = 0;
         long idle = 0;
         for (int i = 0; i < Math.min(FIELDS, ticks.length); i++) {
@@ -135,7 +140,7 @@ public final class HostLoadMeter {
     }
 
     private static @Nullable String head(Path file) {
-        try (InputStream in = Files.newInputStream(file)) {
+        try (InputStream in = new FileInputStream(file.toFile())) {
             return new String(in.readNBytes(HEAD_BYTES), StandardCharsets.US_ASCII);
         } catch (IOException e) {
             return null;

@@ -1,5 +1,6 @@
 package io.scrimplb.app.routing.local;
 
+import java.util.HashSet;
 import io.scrimplb.app.core.config.LocalTarget;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.model.problem.Problem;
@@ -78,6 +79,9 @@ final class ServedTargets implements LocalEndpoint.Finder {
     /** Maps the address of each open directory or socket to its display name. */
     private final Map<String, String> labels = new ConcurrentHashMap<>();
 
+/** The display names of the targets in {@code current}, keyed by port number. */
+private volatile Map<Integer, String> currentLabels = Map.of();
+
     ServedTargets(
             Optional<LocalApplications.Admission> admission, DirectoryServers directories, Predicate<String> isHeld) {
         this.isHeld = isHeld;
@@ -100,7 +104,8 @@ final class ServedTargets implements LocalEndpoint.Finder {
                 timer.after(LINGER, target::close);
             }
         });
-        return numbers;
+        currentLabels = current.values().stream().collect(Collectors.toUnmodifiableMap(Target::number, target -> target.endpoint.label()));
+return numbers;
     }
 
     private Target start(Served served) {
@@ -128,14 +133,17 @@ final class ServedTargets implements LocalEndpoint.Finder {
     }
 
     Set<String> failing() {
-        return current.values().stream()
-                .filter(Target::isFailing)
-                .map(target -> Application.identity(target.application, Integer.toString(target.number())))
-                .collect(Collectors.toSet());
+        Set<String> failing = new HashSet<>();
+for (Target target : current.values()) {
+if (target.isFailing()) {
+failing.add(Application.identity(target.application, Integer.toString(target.number())));
+}
+}
+return failing;
     }
 
     Map<Integer, String> targets() {
-        return current.values().stream().collect(Collectors.toMap(Target::number, target -> target.endpoint.label()));
+        return currentLabels;
     }
 
     String label(String address) {

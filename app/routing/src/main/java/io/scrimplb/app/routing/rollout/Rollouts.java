@@ -1,5 +1,6 @@
 package io.scrimplb.app.routing.rollout;
 
+import java.util.concurrent.CompletableFuture;
 import io.scrimplb.app.model.application.ApplicationVersion;
 import io.scrimplb.app.routing.rollout.RolloutPlan.Entry;
 import java.time.Duration;
@@ -32,6 +33,7 @@ public final class Rollouts {
     private final Map<String, Duration> expected = new HashMap<>();
 
     private volatile boolean active;
+private final CompletableFuture<Boolean> firstActive = new CompletableFuture<>();
     private boolean asking;
     private Runnable onServingChanged = () -> {};
 
@@ -141,7 +143,7 @@ public final class Rollouts {
                 }
             }
         }
-        active = !known.isEmpty();
+        setActive(!known.isEmpty());
     }
 
     private void expect(String application, Rollout rollout) {
@@ -160,7 +162,7 @@ public final class Rollouts {
             expected.remove(least);
             known.remove(least);
         }
-        active = true;
+        setActive(true);
     }
 
     /** Returns an application's rollout state. */
@@ -169,7 +171,19 @@ public final class Rollouts {
         return rollout == null ? RolloutState.UNKNOWN : rollout.state();
     }
 
-    /** Returns whether {@link #tick} has any work to do. May be called from any thread. */
+    private void setActive(boolean next) {
+active = next;
+if (next) {
+firstActive.complete(true);
+}
+}
+
+/** Runs a task once, as soon as {@link #tick} has had any work to do. May be called from any thread. */
+public void whenFirstActive(Runnable task) {
+var unused = firstActive.thenRun(task);
+}
+
+/** Returns whether {@link #tick} has any work to do. May be called from any thread. */
     public boolean isActive() {
         return active;
     }
@@ -193,7 +207,7 @@ public final class Rollouts {
                 .removeIf(entry -> entry.getValue().compareTo(Rollout.FORGET) >= 0
                         && !state(entry.getKey()).hasDecisions()
                         && known.remove(entry.getKey()) != null);
-        active = !known.isEmpty();
+        setActive(!known.isEmpty());
         return changes(rollout -> rollout.tick(elapsed, traffic, now));
     }
 

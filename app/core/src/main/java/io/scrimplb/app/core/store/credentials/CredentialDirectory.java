@@ -110,8 +110,13 @@ public final class CredentialDirectory {
                 .toList();
     }
 
-    /**
-     * Returns the valid credentials that belong to tenants rather than to the cluster's operator. Invitations that have
+    /** Returns whether any invitation, token or machine is on record. */
+public boolean hasCredentials() {
+return !table.all().isEmpty();
+}
+
+/**
+ * Returns the valid credentials that belong to tenants rather than to the cluster's operator. Invitations that have
      * already been used are left out.
      */
     List<IssuedCredential> ofTenants() {

@@ -57,8 +57,9 @@ public final class CredentialProblems implements Feature {
     public void open(FeatureContext context) {
         context.addCheck(() -> {
             if (checks++ % CHECKS_PER_READING == 0 && trust.get().isPresent()) {
-                away.set(away(directory.members(), clock.instant()));
-                ending.set(ending(directory.tokens(), clock.instant()));
+                boolean any = directory.hasCredentials();
+away.set(!any ? List.of() : away(directory.members(), clock.instant()));
+                ending.set(!any ? List.of() : ending(directory.tokens(), clock.instant()));
             }
         });
         context.addProblems(() -> trust.get().map(TrustPort::lockedOut).orElse(List.of()).stream()

@@ -51,6 +51,7 @@ final class SharedDocuments implements TableStorage<DocumentHistory> {
 
     private static final Duration TICK = Duration.ofMillis(500);
     private static final Duration IDLE_TICK = Duration.ofSeconds(1);
+private static final Duration ALONE_TICK = Duration.ofSeconds(2);
 
     private final DocumentTable table;
     private final ReplicatedTable<DocumentHistory> replicated;
@@ -73,7 +74,7 @@ final class SharedDocuments implements TableStorage<DocumentHistory> {
     private volatile boolean starting = true;
 
     /**
-     * @param onChange called on the worker at least once a second. It is also called after any change to the documents
+     * @param onChange called on the worker at least every two seconds. It is also called after any change to the documents
      *     or to the result of {@link #isCaughtUp}
      */
     SharedDocuments(DocumentTable table, Peers peers, Roster roster, Worker worker, Runnable onChange) {
@@ -96,8 +97,15 @@ final class SharedDocuments implements TableStorage<DocumentHistory> {
     }
 
     void start() {
-        worker.every(Duration.ZERO, () -> coordinator.isBusy() || !isCaughtUp() ? TICK : IDLE_TICK, this::tick);
-    }
+        worker.every(Duration.ZERO, this::untilNextTick, this::tick);
+}
+
+private Duration untilNextTick() {
+if (coordinator.isBusy() || !isCaughtUp()) {
+return TICK;
+}
+return peers.otherIds().isEmpty() ? ALONE_TICK : IDLE_TICK;
+}
 
     DocumentTable table() {
         return table;
@@ -123,6 +131,9 @@ final class SharedDocuments implements TableStorage<DocumentHistory> {
 
     /** Returns whether this load balancer appears to have all documents that the other load balancers have. */
     boolean isCaughtUp() {
+if (viewed && !starting && fetchedByPeer.isEmpty()) {
+return replicated.isCaughtUp();
+}
         if (!viewed && peers.view().isPresent()) {
             viewed = true;
             meetingUntil = worker.millis() + MEETING_MILLIS;
