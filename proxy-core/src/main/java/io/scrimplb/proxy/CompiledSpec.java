@@ -320,16 +320,18 @@ final class CompiledSpec {
     }
 
     long healthFingerprint(long nowNanos) {
-long hash = 0;
-for (Upstream upstream : upstreams.all()) {
-for (Endpoint endpoint : upstream.endpoints()) {
-hash = 31 * hash + endpoint.state().health().standing(nowNanos).hashCode() + endpoint.state().counters().failures();
-}
-}
-return hash;
-}
+        long hash = 0;
+        for (Upstream upstream : upstreams.all()) {
+            for (Endpoint endpoint : upstream.endpoints()) {
+                hash = 31 * hash
+                        + endpoint.state().health().standing(nowNanos).hashCode()
+                        + endpoint.state().counters().failures();
+            }
+        }
+        return hash;
+    }
 
-/** Returns the endpoints that need periodic health checks. */
+    /** Returns the endpoints that need periodic health checks. */
     List<CheckTarget> checked() {
         return upstreams.checked();
     }

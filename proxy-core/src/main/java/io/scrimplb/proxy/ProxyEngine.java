@@ -322,12 +322,12 @@ public final class ProxyEngine implements ProxyServer {
     }
 
     /** Returns a number that changes when an attempt to reach an endpoint fails or an endpoint's health changes. */
-public long healthFingerprint() {
-return compiled.healthFingerprint(System.nanoTime());
-}
+    public long healthFingerprint() {
+        return compiled.healthFingerprint(System.nanoTime());
+    }
 
-/**
- * Returns the endpoints that the proxy refuses to connect to, grouped by application. Addresses are formatted as in
+    /**
+     * Returns the endpoints that the proxy refuses to connect to, grouped by application. Addresses are formatted as in
      * metrics.
      */
     public Map<String, Set<String>> refusedEndpoints() {

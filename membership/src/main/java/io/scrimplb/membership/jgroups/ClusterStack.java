@@ -97,10 +97,10 @@ record ClusterStack(
         FailureDetector failures = new FailureDetector(suspectsChanged);
         network.onSweep(() -> {
             boolean hasOthers = failures.check(network);
-if (failures.suspectsAny()) {
-merger.unsettle();
-}
-return hasOthers;
+            if (failures.suspectsAny()) {
+                merger.unsettle();
+            }
+            return hasOthers;
         });
         SenderRules rules =
                 new SenderRules(spec.role(), failures::contains, whenConnected.andThen(peer -> merger.unsettle()));

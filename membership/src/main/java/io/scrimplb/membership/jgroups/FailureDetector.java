@@ -125,11 +125,11 @@ final class FailureDetector extends FailureDetection {
      * heartbeats unanswered for too long is suspected of having failed. Call this twice a second from a single thread.
      * Does not block.
      *
- * @return whether the view has other members
- */
-boolean check(MemberNetwork network) {
-if (!checking) {
-return everybody.size() > 1;
+     * @return whether the view has other members
+     */
+    boolean check(MemberNetwork network) {
+        if (!checking) {
+            return everybody.size() > 1;
         }
         List<Address> silent = new ArrayList<>();
         List<Address> watched = HeartbeatPartners.watched(local_addr, everybody, suspects::contains);
@@ -144,8 +144,8 @@ return everybody.size() > 1;
         });
         if (!silent.isEmpty()) {
             timer.execute(() -> suspect(silent), false);
-}
-return everybody.size() > 1;
+        }
+        return everybody.size() > 1;
     }
 
     private long patienceMillis() {

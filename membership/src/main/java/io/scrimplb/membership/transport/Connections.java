@@ -65,7 +65,7 @@ final class Connections {
     private final LostMembers lost = new LostMembers();
     private final RefusalLog refusals = new RefusalLog();
     private final Runnable onOpening;
-private long partialBytes;
+    private long partialBytes;
     private volatile @Nullable Events events;
     private volatile boolean closing;
 
@@ -74,9 +74,9 @@ private long partialBytes;
      *
      * @param own the id of this member
      * @param onOpening called for each new connection, before its handshake
- */
-Connections(UUID own, Runnable onOpening) {
-this.onOpening = onOpening;
+     */
+    Connections(UUID own, Runnable onOpening) {
+        this.onOpening = onOpening;
         this.open = new OpenConnections(own, this::isViewed);
     }
 
@@ -110,10 +110,10 @@ this.onOpening = onOpening;
     }
 
     boolean isEmpty() {
-return opening.isEmpty() && open.isEmpty();
-}
+        return opening.isEmpty() && open.isEmpty();
+    }
 
-List<MemberConnection> allOpen() {
+    List<MemberConnection> allOpen() {
         return open.all();
     }
 
@@ -164,13 +164,13 @@ List<MemberConnection> allOpen() {
     /** Registers a new outgoing connection. */
     void dialling(MemberConnection connection) {
         opening.add(connection);
-onOpening.run();
+        onOpening.run();
     }
 
     /** Registers a new incoming connection. If too many handshakes are in progress, aborts one handshake. */
     void accepted(MemberConnection newcomer, InetAddress from) {
         opening.add(newcomer);
-onOpening.run();
+        onOpening.run();
         MemberConnection victim = newcomers.enter(newcomer, from);
         if (victim != null) {
             refusals.refused(null, "too many new connections");

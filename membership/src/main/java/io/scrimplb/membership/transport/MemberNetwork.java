@@ -1,7 +1,5 @@
 package io.scrimplb.membership.transport;
 
-import java.util.concurrent.Future;
-import java.util.function.BooleanSupplier;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
 import io.netty.channel.nio.NioIoHandler;
@@ -22,9 +20,11 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jgroups.Address;
 import org.jgroups.util.ExtendedUUID;
@@ -63,10 +63,9 @@ public final class MemberNetwork implements AutoCloseable {
     private final LongAdder unsent = new LongAdder();
     private volatile BooleanSupplier afterSweep = () -> false;
 
-// Accessed only on the event loop.
-private @Nullable Future<?> sweeps;
-private boolean alone;
-
+    // Accessed only on the event loop.
+    private @Nullable Future<?> sweeps;
+    private boolean alone;
 
     private MemberNetwork(
             MembershipSpec spec, @Nullable Credentials credentials, ProtocolVersions versions, ClusterEventLoops group)
@@ -97,24 +96,24 @@ private boolean alone;
         server.config().setAutoRead(true);
         this.watch = new NetworkWatch(loop, connections, listenAddresses(spec));
         loop.execute(() -> scheduleSweeps(false));
-}
+    }
 
-/** A member that is alone has no link to check, so it sweeps only as often as it checks its own addresses. */
-private void scheduleSweeps(boolean isAlone) {
-long millis = LinkMonitor.CHECK_MILLIS * (isAlone ? NetworkWatch.CALM_SWEEPS : 1);
-Future<?> previous = sweeps;
-sweeps = loop.scheduleWithFixedDelay(this::sweep, millis, millis, TimeUnit.MILLISECONDS);
-alone = isAlone;
-if (previous != null) {
-previous.cancel(false);
-}
-}
+    /** A member that is alone has no link to check, so it sweeps only as often as it checks its own addresses. */
+    private void scheduleSweeps(boolean isAlone) {
+        long millis = LinkMonitor.CHECK_MILLIS * (isAlone ? watch.sweepsPerCheckWhenAlone() : 1);
+        Future<?> previous = sweeps;
+        sweeps = loop.scheduleWithFixedDelay(this::sweep, millis, millis, TimeUnit.MILLISECONDS);
+        alone = isAlone;
+        if (previous != null) {
+            previous.cancel(false);
+        }
+    }
 
-private void resumeSweeps() {
-if (alone) {
-scheduleSweeps(false);
-}
-}
+    private void resumeSweeps() {
+        if (alone) {
+            scheduleSweeps(false);
+        }
+    }
 
     private void sweep() {
         try {
@@ -123,10 +122,10 @@ scheduleSweeps(false);
             trust.ifPresent(monitor -> monitor.sweep(now));
             links.check();
             boolean isAlone = !afterSweep.getAsBoolean() && connections.isEmpty();
-watch.sweep(alone);
-if (isAlone != alone) {
-scheduleSweeps(isAlone);
-}
+            watch.sweep(alone);
+            if (isAlone != alone) {
+                scheduleSweeps(isAlone);
+            }
         } catch (RuntimeException e) {
             LOG.error("checking the cluster's connections failed; trying again", e);
         } catch (OutOfMemoryError e) {
@@ -135,10 +134,10 @@ scheduleSweeps(isAlone);
     }
 
     /**
- * Sets a task to run twice a second on the event loop. The task must not block. It returns whether the view has other
- * members. If it has none and there is no connection, the task runs less often.
- */
-public void onSweep(BooleanSupplier task) {
+     * Sets a task to run twice a second on the event loop. The task must not block. It returns whether the view has other
+     * members. If it has none and there is no connection, the task runs less often.
+     */
+    public void onSweep(BooleanSupplier task) {
         afterSweep = task;
     }
 

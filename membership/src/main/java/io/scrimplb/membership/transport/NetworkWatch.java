@@ -26,7 +26,10 @@ final class NetworkWatch implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(NetworkWatch.class);
 
     /** The number of {@code sweep} calls per network check while nothing looks wrong. */
-    static final int CALM_SWEEPS = 4;
+    private static final int CALM_SWEEPS = 4;
+
+    /** Replaces {@link #CALM_SWEEPS} if there is neither a connection nor a bound address to check. */
+    private static final int UNUSED_SWEEPS = 20;
 
     private final EventLoop loop;
     private final Connections connections;
@@ -102,12 +105,12 @@ final class NetworkWatch implements AutoCloseable {
      * <p>An unanswered ping makes a check due at once, because the cause may be that this host has lost its IP address.
      * It must then reconnect quickly, before its peers declare it dead.
      *
- * @param overdue whether the previous call was {@link #CALM_SWEEPS} usual intervals ago
- */
-void sweep(boolean overdue) {
-if (listenAddresses.isEmpty() && checked.isEmpty() && connections.isEmpty()) {
-return;
-}
+     * @param overdue whether the previous call was {@link #sweepsPerCheckWhenAlone} usual intervals ago
+     */
+    void sweep(boolean overdue) {
+        if (listenAddresses.isEmpty() && checked.isEmpty() && connections.isEmpty()) {
+            return;
+        }
         long now = System.nanoTime();
         Set<InetAddress> used = new HashSet<>();
         List<BlackHoleDetector.Suspect> suspects = new ArrayList<>();
@@ -130,6 +133,11 @@ return;
                 checking.set(false);
             }
         }
+    }
+
+    /** Returns how many of the usual intervals may pass between two sweeps while there are no connections. */
+    int sweepsPerCheckWhenAlone() {
+        return listenAddresses.isEmpty() ? UNUSED_SWEEPS : CALM_SWEEPS;
     }
 
     /** Sets the listener for messages to the operator. */

@@ -132,10 +132,10 @@ final class OpenConnections {
     }
 
     boolean isEmpty() {
-return open.isEmpty();
-}
+        return open.isEmpty();
+    }
 
-/** Closes timed-out, idle and duplicate connections. */
+    /** Closes timed-out, idle and duplicate connections. */
     void sweep(long now) {
         for (MemberConnection connection : all()) {
             if (connection.overdue(now)) {

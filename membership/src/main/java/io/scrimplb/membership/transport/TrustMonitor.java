@@ -141,9 +141,9 @@ final class TrustMonitor implements TrustPort {
 
     /** Checks the credentials of all connections and tunnels. Must be called periodically. */
     void sweep(long now) {
-if (peers.isEmpty() && tunnels.isEmpty() && proofs.isEmpty()) {
-return;
-}
+        if (peers.isEmpty() && tunnels.isEmpty() && proofs.isEmpty()) {
+            return;
+        }
         peers.keySet().removeIf(MemberConnection::closed);
         Map<UUID, VerifiedMember> next = new ConcurrentHashMap<>();
         Map.copyOf(peers).forEach((connection, peer) -> {

@@ -1,12 +1,12 @@
 package io.scrimplb.proxy.transport;
 
-import java.util.concurrent.TimeUnit;
 import io.netty.channel.IoEventLoop;
 import io.netty.channel.IoHandlerFactory;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.SingleThreadIoEventLoop;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Event loops that do not die silently. When an {@link Error} ends a loop, Netty only logs it and leaves the loop's
@@ -32,25 +32,26 @@ public final class FailFastLoops extends MultiThreadIoEventLoopGroup {
 
     private static final class FailFastLoop extends SingleThreadIoEventLoop {
 
-private static final long NO_DEADLINE = -1;
+        private static final long NO_DEADLINE = -1;
+
         FailFastLoop(FailFastLoops group, Executor executor, IoHandlerFactory io) {
             super(group, executor, io);
         }
 
         /** Lets an epoll loop without timers sleep until it has work. By default, Netty wakes it every second. */
-@Override
-protected long deadlineNanos() {
-return nextScheduledTaskDeadlineNanos();
-}
+        @Override
+        protected long deadlineNanos() {
+            return nextScheduledTaskDeadlineNanos();
+        }
 
-/** The counterpart of {@link #deadlineNanos} for an NIO loop. */
-@Override
-protected long delayNanos(long nowNanos) {
-return deadlineNanos() == NO_DEADLINE ? TimeUnit.HOURS.toNanos(1) : super.delayNanos(nowNanos);
-}
+        /** The counterpart of {@link #deadlineNanos} for an NIO loop. */
+        @Override
+        protected long delayNanos(long nowNanos) {
+            return deadlineNanos() == NO_DEADLINE ? TimeUnit.HOURS.toNanos(1) : super.delayNanos(nowNanos);
+        }
 
-@Override
-protected void run() {
+        @Override
+        protected void run() {
             try {
                 super.run();
             } catch (Error e) {

@@ -272,19 +272,22 @@ public final class Announcer implements Feature, MembershipEvents {
         if (!measuring) {
             measuring = true;
             HostLoadMeter meter = new HostLoadMeter();
-            hostLoad.every(HostLoadMeter.INTERVAL, () -> meter.untilNextMeasurement(isAlone()), () -> meter.measure().ifPresent(conditions::load));
-}
-}
+            hostLoad.every(
+                    HostLoadMeter.INTERVAL,
+                    () -> meter.untilNextMeasurement(isAlone()),
+                    () -> meter.measure().ifPresent(conditions::load));
+        }
+    }
 
-private boolean isAlone() {
-Optional<Membership> joined = audience.membership();
-return joined.isPresent() && joined.get().view().members().size() == 1;
-}
+    private boolean isAlone() {
+        Optional<Membership> joined = audience.membership();
+        return joined.isPresent() && joined.get().view().members().size() == 1;
+    }
 
-/** Tells the load balancers which directories and Unix sockets are unusable, if that has changed. */
-void reportFailingTargets() {
-conditions.failing(local.failing());
-}
+    /** Tells the load balancers which directories and Unix sockets are unusable, if that has changed. */
+    void reportFailingTargets() {
+        conditions.failing(local.failing());
+    }
 
     private synchronized void located(Map<Application, InetSocketAddress> places) {
         checks.follow(places);

@@ -56,7 +56,7 @@ final class OwnProblems implements Feature, MembershipEvents {
     private @Nullable Announcement followed;
     private Map<Application, PortWatch.Place> places = Map.of();
     private Set<PortWatch.Place> watchedPlaces = Set.of();
-private int watched;
+    private int watched;
     private int skipped;
     private MemberProblems sent = MemberProblems.NONE;
 
@@ -92,7 +92,7 @@ private int watched;
 
     private void check(Supplier<List<Problem>> source) {
         announcer.reportFailingTargets();
-Announcement now = announcer.announcement();
+        Announcement now = announcer.announcement();
         boolean moved = viewChanged;
         viewChanged = false;
         boolean changed = moved || followed == null || followed.revision() != now.revision();
@@ -100,14 +100,13 @@ Announcement now = announcer.announcement();
                 && sent.problems().isEmpty()
                 && !sent.engineOutage()
                 && !announcer.hasEngineOutage()
-                
                 && places.size() == watched
                 && sent.targets().equals(local.targets());
         if (calm && ports.isBusy(System.nanoTime())) {
-var unused = ports.look(watchedPlaces, System.nanoTime());
-calm = ports.silent().isEmpty();
-}
-if (calm && ++skipped < CALM_CHECKS) {
+            var unused = ports.look(watchedPlaces, System.nanoTime());
+            calm = ports.silent().isEmpty();
+        }
+        if (calm && ++skipped < CALM_CHECKS) {
             return;
         }
         skipped = 0;
@@ -172,7 +171,7 @@ if (calm && ++skipped < CALM_CHECKS) {
         });
         watched = expected.size();
         watchedPlaces = new HashSet<>(expected.values());
-var unused = ports.look(watchedPlaces, System.nanoTime());
+        var unused = ports.look(watchedPlaces, System.nanoTime());
         List<Problem> found = new ArrayList<>();
         expected.forEach((application, at) -> {
             PortWatch.Silence silence = ports.silent().get(at);

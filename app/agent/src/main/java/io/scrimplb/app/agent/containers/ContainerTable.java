@@ -44,8 +44,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class ContainerTable {
 
-/** The precision of the time limits below. */
-static final Duration TICK = Duration.ofSeconds(1);
+    /** The precision of the time limits below. */
+    static final Duration TICK = Duration.ofSeconds(1);
     /**
      * How long to wait for a replacement after an application's last container is deleted, before treating the
      * application as removed.
@@ -162,8 +162,8 @@ static final Duration TICK = Duration.ofSeconds(1);
          */
         private Instant ownerReady;
 
-/** Whether {@code owner} had a ready container in the previous result. */
-private boolean ownerWasReady;
+        /** Whether {@code owner} had a ready container in the previous result. */
+        private boolean ownerWasReady;
 
         /**
          * While the service that owns this application is not ready, a container of another service may take its
@@ -364,7 +364,7 @@ private boolean ownerWasReady;
 
     /**
      * Computes the applications to announce. Call this after each change, again one {@link #TICK} later, and then at
- * every tick while {@link #hasDeadlines} is true.
+     * every tick while {@link #hasDeadlines} is true.
      *
      * @param connected whether the engine is responding. If it is not, no application is treated as removed
      */
@@ -374,12 +374,13 @@ private boolean ownerWasReady;
             known.lastReady = known.endpoints.isEmpty() ? known.lastReady : now;
             known.ownerSeen = known.hasContainerOfOwner() || !connected ? now : known.ownerSeen;
             if (known.ownerWasReady && known.ownerReady.isBefore(now.minus(TICK))) {
-// No result is computed while nothing changes. A change is noticed within a tick, so the owner was ready
-// at least until then.
-known.ownerReady = now.minus(TICK);
-}
-known.ownerWasReady = false;
-known.candidates = new ArrayList<>();
+                // No result is computed while nothing changes. A change is noticed within a tick, so the owner was
+                // ready
+                // at least until then.
+                known.ownerReady = now.minus(TICK);
+            }
+            known.ownerWasReady = false;
+            known.candidates = new ArrayList<>();
             known.entries = new ArrayList<>();
             known.endpoints = new ArrayList<>();
         }
@@ -430,21 +431,22 @@ known.candidates = new ArrayList<>();
     }
 
     /** Returns whether the passage of time alone can change the {@link #result} that was computed at {@code now}. */
-boolean hasDeadlines(Instant now) {
-for (Entry entry : entries.values()) {
-if (entry.signalled != null || (!entry.isUp() && now.isBefore(entry.since.plus(SLOW)))) {
-return true;
-}
-}
-for (Known known : applications.values()) {
-if (newestOf(known.owner, known).isEmpty() || (known.endpoints.isEmpty() && now.isBefore(known.lastReady.plus(REPLACEMENT)))) {
-return true;
-}
-}
-return !unreached().isEmpty();
-}
+    boolean hasDeadlines(Instant now) {
+        for (Entry entry : entries.values()) {
+            if (entry.signalled != null || (!entry.isUp() && now.isBefore(entry.since.plus(SLOW)))) {
+                return true;
+            }
+        }
+        for (Known known : applications.values()) {
+            if (newestOf(known.owner, known).isEmpty()
+                    || (known.endpoints.isEmpty() && now.isBefore(known.lastReady.plus(REPLACEMENT)))) {
+                return true;
+            }
+        }
+        return !unreached().isEmpty();
+    }
 
-/** Registers a container as a potential endpoint of an application, and returns the application's name. */
+    /** Registers a container as a potential endpoint of an application, and returns the application's name. */
     private String add(Entry entry, Labelled application, Instant now) {
         String name = nameFor(entry, application.config());
         Known known = applications.computeIfAbsent(name, unknown -> new Known(application, now));
@@ -474,7 +476,7 @@ return !unreached().isEmpty();
             known.latest = newest.application();
             known.ownerCreated = newest.entry().container.created();
             known.ownerWasReady = newest.way().isPresent();
-known.ownerReady = known.ownerWasReady ? now : known.ownerReady;
+            known.ownerReady = known.ownerWasReady ? now : known.ownerReady;
         });
         if (known.standIn == null) {
             known.standIn = earlierStandIn(known).orElse(null);

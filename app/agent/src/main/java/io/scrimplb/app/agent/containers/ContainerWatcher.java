@@ -135,7 +135,7 @@ public final class ContainerWatcher implements AutoCloseable {
     private boolean isolated;
     private int failures;
     private boolean tickPlanned;
-private Worker.Scheduled polls = Worker.Scheduled.NONE;
+    private Worker.Scheduled polls = Worker.Scheduled.NONE;
 
     /** @param tunnels whether load balancers on other machines can reach this process through tunnels */
     public ContainerWatcher(DockerConfig config, Map<String, String> environment, boolean tunnels) {
@@ -250,8 +250,8 @@ private Worker.Scheduled polls = Worker.Scheduled.NONE;
      */
     private void describeEngine(boolean isPodman) {
         podman = isPodman;
-polls.cancel();
-polls = worker.every(podman ? PODMAN_POLL : DOCKER_POLL, this::poll);
+        polls.cancel();
+        polls = worker.every(podman ? PODMAN_POLL : DOCKER_POLL, this::poll);
         var unused = engine.get("/info")
                 .whenCompleteAsync(
                         (info, failure) -> {
@@ -268,34 +268,34 @@ polls = worker.every(podman ? PODMAN_POLL : DOCKER_POLL, this::poll);
     }
 
     private void poll() {
-if (listed) {
-list();
-}
-}
+        if (listed) {
+            list();
+        }
+    }
 
-private void planTick() {
-if (!tickPlanned) {
-worker.after(ContainerTable.TICK, this::tick);
-tickPlanned = true;
-}
-}
+    private void planTick() {
+        if (!tickPlanned) {
+            worker.after(ContainerTable.TICK, this::tick);
+            tickPlanned = true;
+        }
+    }
 
-/** Repeats failed inspections and applies time limits. Ticks stop when neither is pending. */
-private void tick() {
-tickPlanned = false;
-boolean pending = true;
-try {
-Instant now = Instant.now();
-toInspect.addAll(undescribed.keySet());
-toInspect.addAll(table.withUnknownImages());
-inspectAndPublish();
-pending = !listed || table.hasDeadlines(now);
-} finally {
-if (pending) {
-planTick();
-}
-}
-}
+    /** Repeats failed inspections and applies time limits. Ticks stop when neither is pending. */
+    private void tick() {
+        tickPlanned = false;
+        boolean pending = true;
+        try {
+            Instant now = Instant.now();
+            toInspect.addAll(undescribed.keySet());
+            toInspect.addAll(table.withUnknownImages());
+            inspectAndPublish();
+            pending = !listed || table.hasDeadlines(now);
+        } finally {
+            if (pending) {
+                planTick();
+            }
+        }
+    }
 
     /**
      * Fetches the container list and inspects the containers whose state has changed. After an outage, inspects all
@@ -318,10 +318,10 @@ planTick();
                                                 : new IOException("the engine did not return a list of containers"));
                             } else if (!during.isDone()) {
                                 boolean first = !listed;
-compare(list);
-if (first || !toInspect.isEmpty()) {
-update();
-}
+                                compare(list);
+                                if (first || !toInspect.isEmpty()) {
+                                    update();
+                                }
                             }
                         },
                         worker);
@@ -376,11 +376,11 @@ update();
     }
 
     private void update() {
-planTick();
-inspectAndPublish();
-}
+        planTick();
+        inspectAndPublish();
+    }
 
-private void inspectAndPublish() {
+    private void inspectAndPublish() {
         inspect();
         for (Port port : table.unreached()) {
             if (searches.putIfAbsent(port, 0) == null) {

@@ -50,12 +50,14 @@ final class ContainerTableTest {
 
     private List<String> after(Duration time) {
         applications();
-ContainerTable.Result before = table.result(now, connected);
-boolean resting = !table.hasDeadlines(now);
-now = now.plus(time);
-if (resting) {
-assertThat(table.result(now, connected)).as("a result without deadlines").isEqualTo(before);
-}
+        ContainerTable.Result before = table.result(now, connected);
+        boolean resting = !table.hasDeadlines(now);
+        now = now.plus(time);
+        if (resting) {
+            assertThat(table.result(now, connected))
+                    .as("a result without deadlines")
+                    .isEqualTo(before);
+        }
         return applications().stream()
                 .map(ApplicationDefinition::application)
                 .map(one -> one.hasPort() ? one.identity() : one.name() + (one.isClosed() ? " closed" : "?"))
@@ -77,19 +79,19 @@ assertThat(table.result(now, connected)).as("a result without deadlines").isEqua
 
     @Test
     void runningContainersAndLongStoppedContainersNeedNoTimer() {
-run("admin", DOMAIN, ADMIN, ALLOW);
-assertThat(table.hasDeadlines(now)).isFalse();
+        run("admin", DOMAIN, ADMIN, ALLOW);
+        assertThat(table.hasDeadlines(now)).isFalse();
 
-table.interrupted("admin");
-after(ContainerTable.TICK);
-assertThat(table.hasDeadlines(now)).isTrue();
+        table.interrupted("admin");
+        after(ContainerTable.TICK);
+        assertThat(table.hasDeadlines(now)).isTrue();
 
-after(ContainerTable.SLOW);
-assertThat(table.hasDeadlines(now)).isFalse();
-}
+        after(ContainerTable.SLOW);
+        assertThat(table.hasDeadlines(now)).isFalse();
+    }
 
-@Test
-void aStoppedContainerIsNeverRemoved() {
+    @Test
+    void aStoppedContainerIsNeverRemoved() {
         run("admin", DOMAIN, ADMIN, ALLOW);
 
         table.interrupted("admin");

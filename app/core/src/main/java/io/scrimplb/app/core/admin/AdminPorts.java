@@ -47,20 +47,20 @@ public final class AdminPorts {
 
     /**
      * The largest number of UDP sockets at which the kernel's socket table is still read on event loops, which then takes
- * about a millisecond. A larger table is <em>crowded</em>, and a worker thread polls it until it has shrunk. Otherwise
- * any local user could stall an event loop by opening many sockets. The duration of a read is not a usable
- * criterion, because any read can be slow on a busy machine.
- */
-static final int MAX_SOCKETS = 500;
+     * about a millisecond. A larger table is <em>crowded</em>, and a worker thread polls it until it has shrunk. Otherwise
+     * any local user could stall an event loop by opening many sockets. The duration of a read is not a usable
+     * criterion, because any read can be slow on a busy machine.
+     */
+    static final int MAX_SOCKETS = 500;
 
-/** The pause between two reads of a crowded table. */
-private static final Duration CROWDED_PAUSE = Duration.ofSeconds(1);
+    /** The pause between two reads of a crowded table. */
+    private static final Duration CROWDED_PAUSE = Duration.ofSeconds(1);
 
     private static final Logger log = LoggerFactory.getLogger(AdminPorts.class);
 
     private final Supplier<Optional<InetSocketAddress>> own;
     private final Worker worker = Worker.named("admin-ports");
-private final AtomicBoolean polling = new AtomicBoolean();
+    private final AtomicBoolean polling = new AtomicBoolean();
     private volatile Reading reading = new Reading(System.nanoTime() - FRESH_NANOS, false, List.of(), Map.of());
 
     /**
@@ -69,7 +69,8 @@ private final AtomicBoolean polling = new AtomicBoolean();
      * @param marks the UDP sockets that local processes open to advertise their admin ports
      * @param verdicts cached results of {@code contains}
      */
-    private record Reading(long nanos, boolean crowded, List<SocketTable.Entry> marks, Map<InetSocketAddress, Boolean> verdicts) {}
+    private record Reading(
+            long nanos, boolean crowded, List<SocketTable.Entry> marks, Map<InetSocketAddress, Boolean> verdicts) {}
 
     /**
      * Creates the detector.
@@ -112,24 +113,24 @@ private final AtomicBoolean polling = new AtomicBoolean();
          */
         void awaitSeen() {
             long seenNanos = nanos + cacheNanos();
-while (System.nanoTime() - seenNanos < 0) {
-LockSupport.parkNanos(seenNanos - System.nanoTime());
-}
-}
+            while (System.nanoTime() - seenNanos < 0) {
+                LockSupport.parkNanos(seenNanos - System.nanoTime());
+            }
+        }
 
-/** Returns how old the cached list of another process can be. */
-private static long cacheNanos() {
-long start = System.nanoTime();
-try {
-if (SocketTable.datagramSocketsTo(MARK).examined() <= MAX_SOCKETS) {
-return FRESH_NANOS;
-}
-} catch (IOException e) {
-log.debug("cannot read the socket table, so it is assumed to be crowded", e);
-}
-// A read in progress may miss the mark, so allow for two polls.
-return 2 * (CROWDED_PAUSE.toNanos() + System.nanoTime() - start);
-}
+        /** Returns how old the cached list of another process can be. */
+        private static long cacheNanos() {
+            long start = System.nanoTime();
+            try {
+                if (SocketTable.datagramSocketsTo(MARK).examined() <= MAX_SOCKETS) {
+                    return FRESH_NANOS;
+                }
+            } catch (IOException e) {
+                log.debug("cannot read the socket table, so it is assumed to be crowded", e);
+            }
+            // A read in progress may miss the mark, so allow for two polls.
+            return 2 * (CROWDED_PAUSE.toNanos() + System.nanoTime() - start);
+        }
 
         void close() {
             try {
@@ -183,40 +184,40 @@ return 2 * (CROWDED_PAUSE.toNanos() + System.nanoTime() - start);
     private Reading reading() {
         Reading last = reading;
         if (polling.get() || System.nanoTime() - last.nanos() < FRESH_NANOS) {
-return last;
-}
-Reading next = read();
-if (next.crowded() && polling.compareAndSet(false, true)) {
-worker.after(CROWDED_PAUSE, this::poll);
-}
-return next;
-}
+            return last;
+        }
+        Reading next = read();
+        if (next.crowded() && polling.compareAndSet(false, true)) {
+            worker.after(CROWDED_PAUSE, this::poll);
+        }
+        return next;
+    }
 
-private void poll() {
-boolean crowded = false;
-try {
-crowded = read().crowded();
-} finally {
-polling.set(crowded);
-}
-if (crowded) {
-worker.after(CROWDED_PAUSE, this::poll);
-}
-}
+    private void poll() {
+        boolean crowded = false;
+        try {
+            crowded = read().crowded();
+        } finally {
+            polling.set(crowded);
+        }
+        if (crowded) {
+            worker.after(CROWDED_PAUSE, this::poll);
+        }
+    }
 
-private Reading read() {
-long now = System.nanoTime();
-try {
-SocketTable.Search marks = SocketTable.datagramSocketsTo(MARK);
-Reading next = new Reading(now, marks.examined() > MAX_SOCKETS, marks.found(), new ConcurrentHashMap<>());
-reading = next;
-return next;
-} catch (IOException e) {
-// The process is probably out of file descriptors, and then cannot connect either. The previous list is not
-// marked as fresh, so the next call reads the table again.
-return reading;
-}
-}
+    private Reading read() {
+        long now = System.nanoTime();
+        try {
+            SocketTable.Search marks = SocketTable.datagramSocketsTo(MARK);
+            Reading next = new Reading(now, marks.examined() > MAX_SOCKETS, marks.found(), new ConcurrentHashMap<>());
+            reading = next;
+            return next;
+        } catch (IOException e) {
+            // The process is probably out of file descriptors, and then cannot connect either. The previous list is not
+            // marked as fresh, so the next call reads the table again.
+            return reading;
+        }
+    }
 
     private static boolean isThisHost(InetAddress host) throws IOException {
         return host.isLoopbackAddress() || host.isAnyLocalAddress() || NetworkInterface.getByInetAddress(host) != null;

@@ -25,8 +25,8 @@ public final class CertificateFileWatcher implements AutoCloseable {
      */
     static final Duration INTERVAL = Duration.ofSeconds(3);
 
-/** The interval is this many times longer if there are no files, so that only expiry dates are checked. */
-private static final int WITHOUT_FILES = 20;
+    /** The interval is this many times longer if there are no files, so that only expiry dates are checked. */
+    private static final int WITHOUT_FILES = 20;
 
     private static final Logger LOG = LoggerFactory.getLogger(CertificateFileWatcher.class);
 
@@ -60,7 +60,7 @@ private static final int WITHOUT_FILES = 20;
             // Start the timer even if there are no files to watch. The same timer logs the expiry warnings for all
             // certificates, including those obtained through ACME.
             polls.cancel();
-polls = worker.every(files.isEmpty() ? interval.multipliedBy(WITHOUT_FILES) : interval, this::tick);
+            polls = worker.every(files.isEmpty() ? interval.multipliedBy(WITHOUT_FILES) : interval, this::tick);
         }
     }
 

@@ -85,20 +85,20 @@ public final class ApplicationDirectoryWatcher implements AutoCloseable {
 
     /**
      * Scans whenever the directory changes or a scan is due, until the watcher is closed. If the consumer throws, the
- * worker calls this method again, and the result is delivered again after the next scan.
- */
-private void poll() {
-try {
-while (true) {
-saveValidTexts();
-await();
-register();
-scanNow();
-}
-} catch (InterruptedException | ClosedWatchServiceException closed) {
-// The watcher has been closed.
-}
-}
+     * worker calls this method again, and the result is delivered again after the next scan.
+     */
+    private void poll() {
+        try {
+            while (true) {
+                saveValidTexts();
+                await();
+                register();
+                scanNow();
+            }
+        } catch (InterruptedException | ClosedWatchServiceException closed) {
+            // The watcher has been closed.
+        }
+    }
 
     private synchronized void saveValidTexts() {
         lastValid.ifPresent(files -> files.save(scan.validTexts()));
@@ -111,8 +111,8 @@ scanNow();
         Reading reading = scan.scan();
         if (!reading.equals(last)) {
             consumer.accept(reading);
-}
-last = reading;
+        }
+        last = reading;
     }
 
     private void await() throws InterruptedException {

@@ -1,10 +1,5 @@
 package io.scrimplb.app.core.config;
 
-import java.nio.file.DirectoryIteratorException;
-import java.nio.file.DirectoryStream;
-import org.jspecify.annotations.Nullable;
-import java.util.Objects;
-import java.nio.file.attribute.FileTime;
 import io.scrimplb.app.core.config.ApplicationDirectory.FileReading;
 import io.scrimplb.app.core.config.ApplicationDirectory.Listing;
 import io.scrimplb.app.core.config.ApplicationDirectory.Reading;
@@ -15,15 +10,19 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
+import java.nio.file.attribute.FileTime;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Scans an application directory repeatedly, reading only changed files. Not thread-safe.
@@ -57,13 +56,16 @@ final class DirectoryScan {
      */
     static final int MAX_OUTDATED_CHARS = ApplicationDirectory.MAX_BYTES;
 
+    /** The names in a directory are kept in memory only if the directory itself has at most this size. */
+    private static final int MAX_CACHED_DIRECTORY_BYTES = 64 * 1024;
+
     private final ApplicationDirectory directory;
     private final Clock clock;
     private Map<String, KnownFile> known = new TreeMap<>();
     private Map<String, String> beforeRestart;
     private @Nullable Cached cached;
-private @Nullable Map<String, String> validTexts;
-private boolean unsettled;
+    private @Nullable Map<String, String> validTexts;
+    private boolean unsettled;
     private boolean first = true;
     private String identity = "";
     private Optional<Instant> missingSince = Optional.empty();
@@ -80,16 +82,20 @@ private boolean unsettled;
     }
 
     /** File metadata used to detect a change without reading the file. */
-    private record Stamp(Path file, long size, FileTime modified, @Nullable Object fileKey) {
+    private record Stamp(
+            Path file,
+            long size,
+            FileTime modified,
+            @Nullable Object fileKey) {
 
-boolean isCurrent() {
-Stamp now = stamp(file);
-return size == now.size && modified.equals(now.modified) && Objects.equals(fileKey, now.fileKey);
-}
-}
+        boolean isCurrent() {
+            Stamp now = stamp(file);
+            return size == now.size && modified.equals(now.modified) && Objects.equals(fileKey, now.fileKey);
+        }
+    }
 
-/** A result without problems, which stays valid until the names in the directory or one of the stamps change. */
-private record Cached(Reading reading, List<Path> names, List<Stamp> stamps) {}
+    /** A result without problems, which stays valid until the names in the directory or one of the stamps change. */
+    private record Cached(Reading reading, List<String> names, List<Stamp> stamps) {}
 
     /**
      * What the previous scan found out about a file.
@@ -108,49 +114,47 @@ private record Cached(Reading reading, List<Path> names, List<Stamp> stamps) {}
      * after it has stopped changing, because someone may still be writing it.
      */
     Reading scan() {
-List<Path> names = names();
-if (cached != null && cached.names().equals(names) && areCurrent(cached.stamps())) {
-return cached.reading();
-}
-cached = null;
-validTexts = null;
-Instant now = clock.instant();
-List<Stamp> stamps = new ArrayList<>(List.of(stamp(directory.path())));
-Reading reading = scanFiles(now);
-known.values().forEach(file -> stamps.addAll(file.stamps()));
-boolean old = stamps.stream().allMatch(stamp -> stamp.modified().toInstant().isBefore(now.minus(TIME_PRECISION)));
-if (names != null && old && !unsettled && missingSince.isEmpty() && reading.problems().isEmpty()) {
-cached = new Cached(reading, names, stamps);
-}
-return reading;
-}
+        if (cached != null && areCurrent(cached.stamps()) && cached.names().equals(names())) {
+            return cached.reading();
+        }
+        cached = null;
+        validTexts = null;
+        Instant now = clock.instant();
+        List<Stamp> stamps = new ArrayList<>(List.of(stamp(directory.path())));
+        List<String> names = stamps.get(0).size() <= MAX_CACHED_DIRECTORY_BYTES ? names() : null;
+        Reading reading = scanFiles(now);
+        known.values().forEach(file -> stamps.addAll(file.stamps()));
+        boolean old =
+                stamps.stream().allMatch(stamp -> stamp.modified().toInstant().isBefore(now.minus(TIME_PRECISION)));
+        if (names != null
+                && old
+                && !unsettled
+                && missingSince.isEmpty()
+                && reading.problems().isEmpty()) {
+            cached = new Cached(reading, names, stamps);
+        }
+        return reading;
+    }
 
-/** Returns the names in the directory, or null if it cannot be listed or has too many to keep in memory. */
-private @Nullable List<Path> names() {
-List<Path> names = new ArrayList<>();
-try (DirectoryStream<Path> files = Files.newDirectoryStream(directory.path())) {
-for (Path file : files) {
-if (names.size() == ApplicationDirectory.MAX_FILES) {
-return null;
-}
-names.add(file);
-}
-return names;
-} catch (IOException | DirectoryIteratorException e) {
-return null;
-}
-}
+    /**
+     * Returns the names in the directory, or null if it cannot be listed. Some network file systems do not update the
+     * timestamp of a directory when a file is added.
+     */
+    private @Nullable List<String> names() {
+        String[] names = directory.path().toFile().list();
+        return names == null ? null : Arrays.asList(names);
+    }
 
-private static boolean areCurrent(List<Stamp> stamps) {
-for (Stamp stamp : stamps) {
-if (!stamp.isCurrent()) {
-return false;
-}
-}
-return true;
-}
+    private static boolean areCurrent(List<Stamp> stamps) {
+        for (Stamp stamp : stamps) {
+            if (!stamp.isCurrent()) {
+                return false;
+            }
+        }
+        return true;
+    }
 
-private Reading scanFiles(Instant now) {
+    private Reading scanFiles(Instant now) {
         Listing listing = directory.list();
         unsettled = false;
         if (isMissing(listing)) {
@@ -235,9 +239,9 @@ private Reading scanFiles(Instant now) {
 
     /** Returns the last valid text of each file that defines applications, keyed by path. */
     Map<String, String> validTexts() {
-if (validTexts != null) {
-return validTexts;
-}
+        if (validTexts != null) {
+            return validTexts;
+        }
         Map<String, String> texts = new TreeMap<>();
         known.values().stream()
                 .map(KnownFile::inForce)
@@ -245,7 +249,7 @@ return validTexts;
                         !reading.applications().isEmpty() && !reading.text().isEmpty())
                 .forEach(reading -> texts.put(reading.file().toString(), reading.text()));
         validTexts = texts;
-return texts;
+        return texts;
     }
 
     /** Returns whether a file appears to be partly written, in which case the next scan should follow soon. */
@@ -258,7 +262,10 @@ return texts;
         List<Stamp> stamps = stamps(file, named);
         boolean same = before.isPresent() && before.get().stamps().equals(stamps);
         boolean maybeChanged = stamps.stream()
-                .anyMatch(stamp -> Duration.between(stamp.modified().toInstant(), now).abs().compareTo(TIME_PRECISION) < 0);
+                .anyMatch(stamp -> Duration.between(stamp.modified().toInstant(), now)
+                                .abs()
+                                .compareTo(TIME_PRECISION)
+                        < 0);
         // Always reread an invalid file. The operator may have fixed the error by changing a different, referenced
         // file.
         boolean good = before.isPresent() && before.get().latest().problems().isEmpty();

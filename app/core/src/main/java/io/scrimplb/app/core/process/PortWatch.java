@@ -153,9 +153,9 @@ public final class PortWatch<T> {
      */
     public synchronized CompletableFuture<?> look(Set<T> wanted, long nowNanos) {
         if (wanted.isEmpty() && targets.isEmpty() && !skipped) {
-return probing;
-}
-targets.keySet().retainAll(wanted);
+            return probing;
+        }
+        targets.keySet().retainAll(wanted);
         silent.keySet().retainAll(wanted);
         skipped = !probing.isDone();
         if (skipped) {

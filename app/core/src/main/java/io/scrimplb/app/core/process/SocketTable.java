@@ -1,10 +1,9 @@
 package io.scrimplb.app.core.process;
 
-import java.io.FileInputStream;
-import java.io.InputStream;
-import java.util.StringTokenizer;
 import java.io.BufferedReader;
+import java.io.FileInputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
@@ -17,7 +16,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.function.Predicate;
+import java.util.StringTokenizer;
 
 /**
  * Lists sockets by reading Linux's {@code /proc/net}; see proc(5). The lists cover all users in the current network
@@ -38,10 +37,10 @@ public final class SocketTable {
     private static final String LISTENING = "0A";
     private static final String UNCONNECTED = "07";
     private static final int WORD_DIGITS = 8;
-private static final String IN_USE = "inuse ";
+    private static final String IN_USE = "inuse ";
 
-/** The number of bytes at the start of {@code sockstat} that include the count of TCP sockets. */
-private static final int COUNTS_BYTES = 64;
+    /** The number of bytes at the start of {@code sockstat} that include the count of TCP sockets. */
+    private static final int COUNTS_BYTES = 64;
 
     private SocketTable() {}
 
@@ -82,9 +81,10 @@ private static final int COUNTS_BYTES = 64;
         for (String table : tables) {
             try {
                 // The kernel lists listening TCP sockets first, so stop at the first socket in another state. The table
-// can be very long.
-boolean tcp = table.startsWith("tcp");
-found.addAll(read(table, STATE, tcp ? LISTENING : UNCONNECTED, tcp).found());
+                // can be very long.
+                boolean tcp = table.startsWith("tcp");
+                found.addAll(
+                        read(table, STATE, tcp ? LISTENING : UNCONNECTED, tcp).found());
             } catch (IOException e) {
                 // Discard the partial result. Callers would wrongly assume that it is complete.
                 return List.of();
@@ -132,18 +132,20 @@ found.addAll(read(table, STATE, tcp ? LISTENING : UNCONNECTED, tcp).found());
     }
 
     /**
- * The result of a search of a table.
- *
- * @param examined the number of sockets in the table, which determines the cost of the search
- */
-public record Search(List<Entry> found, int examined) {}
+     * The result of a search of a table.
+     *
+     * @param examined the number of sockets in the table, which determines the cost of the search
+     */
+    public record Search(List<Entry> found, int examined) {}
 
-/** Finds the UDP sockets that are connected to an IPv4 address. */
-public static Search datagramSocketsTo(InetAddress host) throws IOException {
-int word = ByteBuffer.wrap(host.getAddress()).order(ByteOrder.nativeOrder()).getInt();
-String prefix = HexFormat.of().withUpperCase().toHexDigits(word);
-return read("udp", REMOTE, prefix, false);
-}
+    /** Finds the UDP sockets that are connected to an IPv4 address. */
+    public static Search datagramSocketsTo(InetAddress host) throws IOException {
+        int word = ByteBuffer.wrap(host.getAddress())
+                .order(ByteOrder.nativeOrder())
+                .getInt();
+        String prefix = HexFormat.of().withUpperCase().toHexDigits(word);
+        return read("udp", REMOTE, prefix, false);
+    }
 
     /**
      * Reads the entries of a kernel socket table in which the given column starts with {@code prefix}.
@@ -152,15 +154,15 @@ return read("udp", REMOTE, prefix, false);
      *     match
      */
     private static Search read(String table, int column, String prefix, boolean first) throws IOException {
-int examined = 0;
+        int examined = 0;
         List<Entry> found = new ArrayList<>();
         try (BufferedReader lines = Files.newBufferedReader(TABLES.resolve(table), StandardCharsets.US_ASCII)) {
             // Skip the header line.
             lines.readLine();
             for (String line = lines.readLine(); line != null; line = lines.readLine()) {
                 examined++;
-String[] columns = line.contains(prefix) ? columns(line) : new String[0];
-if (columns.length > INODE && columns[column].startsWith(prefix)) {
+                String[] columns = line.contains(prefix) ? columns(line) : new String[0];
+                if (columns.length > INODE && columns[column].startsWith(prefix)) {
                     found.add(new Entry(
                             address(columns[LOCAL]), address(columns[REMOTE]), columns[USER], columns[INODE]));
                 } else if (first) {
@@ -169,18 +171,18 @@ if (columns.length > INODE && columns[column].startsWith(prefix)) {
             }
         } catch (NoSuchFileException e) {
             // This system is not Linux or has no IPv6.
-}
-return new Search(found, examined);
-}
+        }
+        return new Search(found, examined);
+    }
 
-private static String[] columns(String line) {
-StringTokenizer words = new StringTokenizer(line, " ");
-List<String> columns = new ArrayList<>();
-while (columns.size() <= INODE && words.hasMoreTokens()) {
-columns.add(words.nextToken());
-}
-return columns.toArray(new String[0]);
-}
+    private static String[] columns(String line) {
+        StringTokenizer words = new StringTokenizer(line, " ");
+        List<String> columns = new ArrayList<>();
+        while (columns.size() <= INODE && words.hasMoreTokens()) {
+            columns.add(words.nextToken());
+        }
+        return columns.toArray(new String[0]);
+    }
 
     /**
      * Returns the numbers of TCP sockets as an opaque string, or an empty string if they are unavailable. Comparing
@@ -190,12 +192,13 @@ return columns.toArray(new String[0]);
         StringBuilder counts = new StringBuilder();
         for (String file : List.of("sockstat", "sockstat6")) {
             try (InputStream in = new FileInputStream(TABLES + "/" + file)) {
-String text = new String(in.readNBytes(COUNTS_BYTES), StandardCharsets.ISO_8859_1);
-// The first count is in a line such as "TCP: inuse 5 orphan 0".
-int start = text.indexOf(IN_USE);
-if (start >= 0) {
-counts.append(new StringTokenizer(text.substring(start + IN_USE.length())).nextToken()).append(' ');
-}
+                String text = new String(in.readNBytes(COUNTS_BYTES), StandardCharsets.ISO_8859_1);
+                // The first count is in a line such as "TCP: inuse 5 orphan 0".
+                int start = text.indexOf(IN_USE);
+                if (start >= 0) {
+                    counts.append(new StringTokenizer(text.substring(start + IN_USE.length())).nextToken())
+                            .append(' ');
+                }
             } catch (IOException e) {
                 // This system is not Linux or has no IPv6.
             }

@@ -1,17 +1,17 @@
 package io.scrimplb.app.core.admin;
 
-import java.net.StandardProtocolFamily;
-import java.nio.channels.DatagramChannel;
-import java.util.ArrayList;
-import java.net.DatagramSocket;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.scrimplb.testing.RefusingAddress;
+import java.net.DatagramSocket;
 import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
+import java.net.StandardProtocolFamily;
+import java.nio.channels.DatagramChannel;
+import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
@@ -61,20 +61,22 @@ class AdminPortsTest {
     @Test
     @EnabledOnOs(OS.LINUX)
     void aNewAddressIsKnownFromItsFirstMomentAlsoAmongManySockets() throws Exception {
-List<DatagramSocket> crowd = new ArrayList<>();
-try {
-while (crowd.size() <= AdminPorts.MAX_SOCKETS) {
-crowd.add(DatagramChannel.open(StandardProtocolFamily.INET).bind(new InetSocketAddress("127.0.0.9", 0)).socket());
-}
-anotherProcessKnowsTheAddressFromItsFirstMomentUntilItIsClosed();
-} finally {
-crowd.forEach(DatagramSocket::close);
-}
-}
+        List<DatagramSocket> crowd = new ArrayList<>();
+        try {
+            while (crowd.size() <= AdminPorts.MAX_SOCKETS) {
+                crowd.add(DatagramChannel.open(StandardProtocolFamily.INET)
+                        .bind(new InetSocketAddress("127.0.0.9", 0))
+                        .socket());
+            }
+            anotherProcessKnowsTheAddressFromItsFirstMomentUntilItIsClosed();
+        } finally {
+            crowd.forEach(DatagramSocket::close);
+        }
+    }
 
-@Test
-@EnabledOnOs(OS.LINUX)
-void aWildcardCoversAllAddressesOfThisHostAndNoOthers() throws Exception {
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void aWildcardCoversAllAddressesOfThisHostAndNoOthers() throws Exception {
         try (AdminServer server = start("0.0.0.0", 0)) {
             int port = server.address().getPort();
 

@@ -73,19 +73,19 @@ class DirectoryScanTest {
 
     @Test
     void reusesTheResultUntilAFileChangesOrAppears() throws Exception {
-write(GOOD);
-clock.advance(Duration.ofMinutes(1));
-assertThat(scan.scan()).isSameAs(scan.scan());
+        write(GOOD);
+        clock.advance(Duration.ofMinutes(1));
+        assertThat(scan.scan()).isSameAs(scan.scan());
 
-write(BETTER + " ");
-assertThat(ports(scan.scan())).containsExactly(2);
+        write(BETTER + " ");
+        assertThat(ports(scan.scan())).containsExactly(2);
 
-Files.writeString(directory.resolve("b.yaml"), "port: 3");
-assertThat(ports(scan.scan())).containsExactly(2, 3);
-}
+        Files.writeString(directory.resolve("b.yaml"), "port: 3");
+        assertThat(ports(scan.scan())).containsExactly(2, 3);
+    }
 
-@Test
-void reportsErrorsOfTheFirstScanAtOnce() throws Exception {
+    @Test
+    void reportsErrorsOfTheFirstScanAtOnce() throws Exception {
         write(BAD);
 
         assertThat(scan.scan().problems()).hasSize(1);

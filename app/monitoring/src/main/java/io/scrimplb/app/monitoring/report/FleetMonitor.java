@@ -1,16 +1,15 @@
 package io.scrimplb.app.monitoring.report;
 
-import io.scrimplb.app.routing.balancer.LoadBalancerStatus.Activity;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.routing.balancer.LoadBalancerStatus.Activity;
 import io.scrimplb.app.routing.registry.MemberStatus;
 import io.scrimplb.app.routing.status.ClusterEvent;
 import io.scrimplb.app.routing.status.Status;
 import java.time.Duration;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -31,9 +30,9 @@ public final class FleetMonitor implements Feature {
     private static final int PAUSE_FACTOR = 100;
 
     /** The polling interval while there are requests, but no endpoint fails and no route changes. */
-private static final Duration HEALTHY_PAUSE = Duration.ofSeconds(10);
+    private static final Duration HEALTHY_PAUSE = Duration.ofSeconds(10);
 
-/** The maximum polling interval, which is also used while there are no requests or route changes. */
+    /** The maximum polling interval, which is also used while there are no requests or route changes. */
     private static final Duration LONGEST_PAUSE = Duration.ofSeconds(20);
 
     private final Supplier<Status> status;
@@ -117,16 +116,16 @@ private static final Duration HEALTHY_PAUSE = Duration.ofSeconds(10);
     private void poll() {
         long start = System.nanoTime();
         Activity present = activity.get();
-boolean changed = present.changes() != polled.changes();
-long pause = PAUSE_FACTOR * pollNanos;
-if (!changed && !changing) {
-pause = Math.max(pause, (present.traffic() == polled.traffic() ? LONGEST_PAUSE : HEALTHY_PAUSE).toNanos());
-}
+        boolean changed = present.changes() != polled.changes();
+        long pause = PAUSE_FACTOR * pollNanos;
+        if (!changed && !changing) {
+            pause = Math.max(pause, (present.traffic() == polled.traffic() ? LONGEST_PAUSE : HEALTHY_PAUSE).toNanos());
+        }
         if (last == null ? !settled.getAsBoolean() : start - polledAtNanos < Math.min(pause, LONGEST_PAUSE.toNanos())) {
             return;
         }
         changing = changed;
-polled = present;
+        polled = present;
         polledAtNanos = start;
         Status now = status.get();
         if (last == null) {

@@ -46,8 +46,8 @@ public final class LoadBalancerStatus implements Feature {
     private final ProblemMonitor problems;
     private volatile Supplier<List<Problem>> listed = List::of;
     private int problemsHash;
-private long fingerprintedTraffic;
-private long healthFingerprint;
+    private long fingerprintedTraffic;
+    private long healthFingerprint;
 
     /**
      * @param ownUsesDefaultPort whether any application on this machine has no explicit listen port
@@ -154,27 +154,27 @@ private long healthFingerprint;
 
     /**
      * Cheap fingerprints that tell whether the status is worth computing again.
- *
- * @param changes changes with the routes and the detected problems. While there is traffic, it also changes with the
- *     failures and the health of the endpoints
- * @param traffic changes with every request
- */
-public record Activity(long changes, long traffic) {}
+     *
+     * @param changes changes with the routes and the detected problems. While there is traffic, it also changes with the
+     *     failures and the health of the endpoints
+     * @param traffic changes with every request
+     */
+    public record Activity(long changes, long traffic) {}
 
-public synchronized Activity activity() {
-long traffic = traffic();
-if (traffic != fingerprintedTraffic) {
-fingerprintedTraffic = traffic;
-healthFingerprint = proxy.healthFingerprint();
-}
-return new Activity(healthFingerprint + System.identityHashCode(control.status()) + problemsHash, traffic);
-}
+    public synchronized Activity activity() {
+        long traffic = traffic();
+        if (traffic != fingerprintedTraffic) {
+            fingerprintedTraffic = traffic;
+            healthFingerprint = proxy.healthFingerprint();
+        }
+        return new Activity(healthFingerprint + System.identityHashCode(control.status()) + problemsHash, traffic);
+    }
 
-private long traffic() {
-long sum = 0;
-for (ListenerCounters listener : proxy.traffic().listeners()) {
-sum += listener.bytesIn() + listener.bytesOut() + listener.connections();
-}
-return sum;
-}
+    private long traffic() {
+        long sum = 0;
+        for (ListenerCounters listener : proxy.traffic().listeners()) {
+            sum += listener.bytesIn() + listener.bytesOut() + listener.connections();
+        }
+        return sum;
+    }
 }

@@ -1,15 +1,15 @@
 package io.scrimplb.app.routing.condition;
 
-import java.io.FileInputStream;
-import java.time.Duration;
 import com.sun.management.OperatingSystemMXBean;
 import io.scrimplb.membership.HostLoad;
+import java.io.FileInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -46,10 +46,10 @@ public final class HostLoadMeter {
     private static final double IDLE_CPU = 0.2;
 
     /** The usual interval between measurements. */
-public static final Duration INTERVAL = Duration.ofSeconds(1);
+    public static final Duration INTERVAL = Duration.ofSeconds(1);
 
-private static final Duration IDLE_INTERVAL = Duration.ofSeconds(5);
-private static final Duration ALONE_INTERVAL = Duration.ofSeconds(10);
+    private static final Duration IDLE_INTERVAL = Duration.ofSeconds(5);
+    private static final Duration ALONE_INTERVAL = Duration.ofSeconds(10);
 
     private final Path stat;
     private final Path memory;
@@ -83,20 +83,20 @@ private static final Duration ALONE_INTERVAL = Duration.ofSeconds(10);
 
     /**
      * Returns how long to wait before the next periodic measurement.
- *
- * @param alone whether the cluster has no other member, so that no requests can be shifted to a less busy host
- */
-public Duration untilNextMeasurement(boolean alone) {
-if (alone && !Double.isNaN(lastCpu)) {
-return ALONE_INTERVAL;
-}
-return lastCpu < IDLE_CPU ? IDLE_INTERVAL : INTERVAL;
-}
+     *
+     * @param alone whether the cluster has no other member, so that no requests can be shifted to a less busy host
+     */
+    public Duration untilNextMeasurement(boolean alone) {
+        if (alone && !Double.isNaN(lastCpu)) {
+            return ALONE_INTERVAL;
+        }
+        return lastCpu < IDLE_CPU ? IDLE_INTERVAL : INTERVAL;
+    }
 
     /** Returns the load since the previous call, or empty on the first call. */
     public Optional<HostLoad> measure() {
         double cpu = cpu();
-lastCpu = cpu;
+        lastCpu = cpu;
         long[] bytes = memory();
         return Double.isNaN(cpu) || cpu < 0
                 ? Optional.empty()

@@ -1,6 +1,5 @@
 package io.scrimplb.app.routing.local;
 
-import java.util.HashSet;
 import io.scrimplb.app.core.config.LocalTarget;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.model.problem.Problem;
@@ -19,6 +18,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -79,8 +79,8 @@ final class ServedTargets implements LocalEndpoint.Finder {
     /** Maps the address of each open directory or socket to its display name. */
     private final Map<String, String> labels = new ConcurrentHashMap<>();
 
-/** The display names of the targets in {@code current}, keyed by port number. */
-private volatile Map<Integer, String> currentLabels = Map.of();
+    /** The display names of the targets in {@code current}, keyed by port number. */
+    private volatile Map<Integer, String> currentLabels = Map.of();
 
     ServedTargets(
             Optional<LocalApplications.Admission> admission, DirectoryServers directories, Predicate<String> isHeld) {
@@ -104,8 +104,9 @@ private volatile Map<Integer, String> currentLabels = Map.of();
                 timer.after(LINGER, target::close);
             }
         });
-        currentLabels = current.values().stream().collect(Collectors.toUnmodifiableMap(Target::number, target -> target.endpoint.label()));
-return numbers;
+        currentLabels = current.values().stream()
+                .collect(Collectors.toUnmodifiableMap(Target::number, target -> target.endpoint.label()));
+        return numbers;
     }
 
     private Target start(Served served) {
@@ -134,12 +135,12 @@ return numbers;
 
     Set<String> failing() {
         Set<String> failing = new HashSet<>();
-for (Target target : current.values()) {
-if (target.isFailing()) {
-failing.add(Application.identity(target.application, Integer.toString(target.number())));
-}
-}
-return failing;
+        for (Target target : current.values()) {
+            if (target.isFailing()) {
+                failing.add(Application.identity(target.application, Integer.toString(target.number())));
+            }
+        }
+        return failing;
     }
 
     Map<Integer, String> targets() {

@@ -556,8 +556,10 @@ public final class Registry {
         if (now.hasReached(interfacesReadAt.plus(INTERFACE_INTERVAL))) {
             interfacesReadAt = now.uptime();
             Set<InetAddress> local = interfaces.get();
-            changed |=
-                    !local.isEmpty() && update(planner.policy().with(addresses().withLocal(local)));
+            var current = addresses().withLocal(local);
+            changed |= !local.isEmpty()
+                    && !current.equals(addresses())
+                    && update(planner.policy().with(current));
         }
         return changed;
     }

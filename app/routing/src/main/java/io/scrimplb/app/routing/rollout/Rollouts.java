@@ -1,6 +1,5 @@
 package io.scrimplb.app.routing.rollout;
 
-import java.util.concurrent.CompletableFuture;
 import io.scrimplb.app.model.application.ApplicationVersion;
 import io.scrimplb.app.routing.rollout.RolloutPlan.Entry;
 import java.time.Duration;
@@ -11,6 +10,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -33,7 +33,7 @@ public final class Rollouts {
     private final Map<String, Duration> expected = new HashMap<>();
 
     private volatile boolean active;
-private final CompletableFuture<Boolean> firstActive = new CompletableFuture<>();
+    private final CompletableFuture<Boolean> firstActive = new CompletableFuture<>();
     private boolean asking;
     private Runnable onServingChanged = () -> {};
 
@@ -172,18 +172,18 @@ private final CompletableFuture<Boolean> firstActive = new CompletableFuture<>()
     }
 
     private void setActive(boolean next) {
-active = next;
-if (next) {
-firstActive.complete(true);
-}
-}
+        active = next;
+        if (next) {
+            firstActive.complete(true);
+        }
+    }
 
-/** Runs a task once, as soon as {@link #tick} has had any work to do. May be called from any thread. */
-public void whenFirstActive(Runnable task) {
-var unused = firstActive.thenRun(task);
-}
+    /** Runs a task once, as soon as {@link #tick} has had any work to do. May be called from any thread. */
+    public void whenFirstActive(Runnable task) {
+        var unused = firstActive.thenRun(task);
+    }
 
-/** Returns whether {@link #tick} has any work to do. May be called from any thread. */
+    /** Returns whether {@link #tick} has any work to do. May be called from any thread. */
     public boolean isActive() {
         return active;
     }

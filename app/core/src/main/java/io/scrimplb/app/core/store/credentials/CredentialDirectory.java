@@ -110,13 +110,18 @@ public final class CredentialDirectory {
                 .toList();
     }
 
-    /** Returns whether any invitation, token or machine is on record. */
-public boolean hasCredentials() {
-return !table.all().isEmpty();
-}
+    /** Returns whether the credential of any backend is on record. This is much cheaper than {@link #members}. */
+    public boolean knowsBackends() {
+        for (IssuedCredential credential : table.all()) {
+            if (credential.role().equals(IssuedCredential.BACKEND)) {
+                return true;
+            }
+        }
+        return false;
+    }
 
-/**
- * Returns the valid credentials that belong to tenants rather than to the cluster's operator. Invitations that have
+    /**
+     * Returns the valid credentials that belong to tenants rather than to the cluster's operator. Invitations that have
      * already been used are left out.
      */
     List<IssuedCredential> ofTenants() {

@@ -57,9 +57,8 @@ public final class CredentialProblems implements Feature {
     public void open(FeatureContext context) {
         context.addCheck(() -> {
             if (checks++ % CHECKS_PER_READING == 0 && trust.get().isPresent()) {
-                boolean any = directory.hasCredentials();
-away.set(!any ? List.of() : away(directory.members(), clock.instant()));
-                ending.set(!any ? List.of() : ending(directory.tokens(), clock.instant()));
+                away.set(directory.knowsBackends() ? away(directory.members(), clock.instant()) : List.of());
+                ending.set(ending(directory.tokens(), clock.instant()));
             }
         });
         context.addProblems(() -> trust.get().map(TrustPort::lockedOut).orElse(List.of()).stream()

@@ -51,7 +51,7 @@ final class SharedDocuments implements TableStorage<DocumentHistory> {
 
     private static final Duration TICK = Duration.ofMillis(500);
     private static final Duration IDLE_TICK = Duration.ofSeconds(1);
-private static final Duration ALONE_TICK = Duration.ofSeconds(2);
+    private static final Duration ALONE_TICK = Duration.ofSeconds(2);
 
     private final DocumentTable table;
     private final ReplicatedTable<DocumentHistory> replicated;
@@ -98,14 +98,14 @@ private static final Duration ALONE_TICK = Duration.ofSeconds(2);
 
     void start() {
         worker.every(Duration.ZERO, this::untilNextTick, this::tick);
-}
+    }
 
-private Duration untilNextTick() {
-if (coordinator.isBusy() || !isCaughtUp()) {
-return TICK;
-}
-return peers.otherIds().isEmpty() ? ALONE_TICK : IDLE_TICK;
-}
+    private Duration untilNextTick() {
+        if (coordinator.isBusy() || !isCaughtUp()) {
+            return TICK;
+        }
+        return peers.otherIds().isEmpty() ? ALONE_TICK : IDLE_TICK;
+    }
 
     DocumentTable table() {
         return table;
@@ -131,9 +131,9 @@ return peers.otherIds().isEmpty() ? ALONE_TICK : IDLE_TICK;
 
     /** Returns whether this load balancer appears to have all documents that the other load balancers have. */
     boolean isCaughtUp() {
-if (viewed && !starting && fetchedByPeer.isEmpty()) {
-return replicated.isCaughtUp();
-}
+        if (viewed && !starting && fetchedByPeer.isEmpty()) {
+            return replicated.isCaughtUp();
+        }
         if (!viewed && peers.view().isPresent()) {
             viewed = true;
             meetingUntil = worker.millis() + MEETING_MILLIS;

@@ -136,9 +136,9 @@ public final class RolloutService implements Feature, TableStorage<RolloutMessag
     @Override
     public void start() {
         rollouts.whenFirstActive(() -> {
-lastTickNanos = worker.nanoTime();
-worker.every(TICK, this::askForTick);
-});
+            lastTickNanos = worker.nanoTime();
+            worker.every(TICK, this::askForTick);
+        });
         // When we learn whether a version is up or down, tell the other load balancers at once. They need our
         // confirmation of an outage before they fail over, and may be holding client requests until then.
         meter.onNews(() -> {
