@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.exchange;
 
+import io.scrimplb.proxy.transport.ClientAddresses;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
@@ -1176,5 +1177,10 @@ public final class Exchange {
                 spare.addLast(exchange);
             }
         }
+    }
+
+    /** Returns the key for the client's share of memory; see {@link ClientAddresses#clientKey}. */
+    public long clientKey() {
+        return ClientAddresses.clientKey(client().peer().inet());
     }
 }

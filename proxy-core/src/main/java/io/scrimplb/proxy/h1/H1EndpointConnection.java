@@ -2,6 +2,7 @@ package io.scrimplb.proxy.h1;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import io.scrimplb.proxy.transport.WindowLender;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
@@ -241,6 +242,9 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
 
     @Override
     public void send(OutgoingRequest request) {
+        if (channel instanceof WindowLender.Borrower borrower && exchange != null) {
+            borrower.borrowFor(exchange.clientKey());
+        }
         EndpointSearch search = Objects.requireNonNull(exchange).search();
         distrusted = search.expectsPooling() && endpoint.sendsSurplus(h1.loop.now());
         boolean addsClose = distrusted || (request.bodyStart() != BodyStart.HARMLESS && !search.headAsksToClose());

@@ -15,7 +15,7 @@ public final class BodyDiscarder {
      * If a response is sent before the request is complete, the rest of the request body is discarded. The stream is
      * reset after this many discarded bytes. Most clients see the response and stop sending much sooner.
      */
-    static final long MAX_BYTES = 32L * 1024 * 1024;
+    static final int MAX_BYTES = 32 * 1024 * 1024;
 
     private boolean begun;
     private long begunNanos;

@@ -94,6 +94,9 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
     /** The number of request body bytes buffered in this connection's streams. */
     private long heldInputBytes;
 
+    /** The memory that this connection's streams have borrowed for their windows. */
+    private long borrowedBytes;
+
     private H2ClientConnection(H2Resources h2, ListenerHandle listener, @Nullable TlsSession tls, Preface preface) {
         super(h2);
         this.listener = listener;
@@ -247,7 +250,7 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
      * frames, so we must keep reading.
      */
     private boolean inputFull() {
-        return deferred != null || (heldInputBytes > H2Limits.FAIR_BYTES && h2().full());
+        return deferred != null || (heldInputBytes > H2Limits.FAIR_BYTES + borrowedBytes && h2().full());
     }
 
     @Override
@@ -361,6 +364,17 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
         if (isOpen()) {
             updateReading(context().channel());
         }
+    }
+
+    /** Changes the connection's window by twice the amount, because it is only refilled when half of it is consumed. */
+    @Override
+    void borrowed(int bytes) throws Http2Exception {
+        borrowedBytes += bytes;
+        codec().receiving().incrementWindowSize(codec().connection().connectionStream(), 2 * bytes);
+    }
+
+    long clientKey() {
+        return client;
     }
 
     @Override

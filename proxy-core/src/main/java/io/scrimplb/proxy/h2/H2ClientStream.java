@@ -29,6 +29,7 @@ final class H2ClientStream extends MultiplexedStream implements H2Stream {
     private final StreamOutput output;
     private @Nullable UpgradedStream upgrade;
     private byte @Nullable [] webSocketKey;
+    private boolean successful;
     private boolean reset;
     private boolean closed;
 
@@ -36,7 +37,7 @@ final class H2ClientStream extends MultiplexedStream implements H2Stream {
         super(connection, connection.h2(), false);
         this.connection = connection;
         this.stream = stream;
-        this.input = new StreamInput(connection, stream, true);
+        this.input = new StreamInput(connection, stream, true, connection.clientKey());
         this.output = new StreamOutput(connection, stream);
     }
 
@@ -171,12 +172,25 @@ final class H2ClientStream extends MultiplexedStream implements H2Stream {
 
     @Override
     protected void writeHead(ResponseHead head, @Nullable HeaderEdits edits, boolean last) {
+successful = head.status < 300;
+beforeResponsePart(last);
         output.fields(resources.responseEncoder().head(head, edits), last);
     }
 
     @Override
     public void responseBody(ByteBuf part, boolean last) {
+beforeResponsePart(last);
         output.data(part, last);
+    }
+
+    /**
+     * After a complete, successful response, curl 7.88 continues its upload but no longer reads from the connection. It
+     * would never see a later window update or reset, so it must get its credit before the response ends.
+     */
+    private void beforeResponsePart(boolean last) {
+        if (last && successful) {
+            input.admitRest();
+        }
     }
 
     @Override
@@ -377,6 +391,7 @@ final class H2ClientStream extends MultiplexedStream implements H2Stream {
     }
 
     void sweep(long nowNanos) {
+        input.sweepWindow();
         Exchange current = exchange;
         UpgradedStream through = upgrade;
         if (current != null) {

@@ -145,7 +145,7 @@ final class H2Codec implements FrameInput.Frames {
         return encoder;
     }
 
-    Http2LocalFlowController receiving() {
+    DefaultHttp2LocalFlowController receiving() {
         return receiving;
     }
 

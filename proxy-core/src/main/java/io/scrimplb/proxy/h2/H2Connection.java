@@ -263,14 +263,21 @@ abstract class H2Connection<S extends H2Stream> extends SweepableHandler impleme
         hold(bytes);
     }
 
+    /** Called when the memory that the streams have borrowed for their windows changes by {@code bytes}. */
+    void borrowed(int bytes) throws Http2Exception {}
+
     /** Records that a stream is waiting for {@link H2Stream#resume}. */
     void blocked() {
         streams().blocked();
     }
 
     /** Returns the time that the peer took to acknowledge our SETTINGS, or 0 if it has not done so yet. */
-    final long roundTripNanos() {
+    long roundTripNanos() {
         return roundTripNanos;
+    }
+
+    long now() {
+        return h2.loop().now();
     }
 
     final H2Resources h2() {

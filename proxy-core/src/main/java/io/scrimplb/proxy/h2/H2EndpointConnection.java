@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.h2;
 
+import io.scrimplb.proxy.transport.WindowEstimator;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
@@ -57,7 +58,7 @@ final class H2EndpointConnection extends H2Connection<H2EndpointStream> {
      * stalled streams cannot use it up and block the others. It is twice that size because we send a WINDOW_UPDATE only
      * after consuming half of the window, so up to half may be unavailable to the endpoint.
      */
-    private static final int CONNECTION_WINDOW_BYTES = 2 * MAX_STREAMS * WideningWindow.MAX_BYTES;
+    private static final int CONNECTION_WINDOW_BYTES = 2 * MAX_STREAMS * WindowEstimator.MAX_BYTES;
 
     /**
      * Once this stream ID has been used, the connection opens no more streams. IDs cannot be reused, and this one is
@@ -244,12 +245,12 @@ final class H2EndpointConnection extends H2Connection<H2EndpointStream> {
         created.open(
                 new Http2Settings()
                         .pushEnabled(false)
-                        .initialWindowSize(WideningWindow.ENDPOINT_BYTES)
+                        .initialWindowSize(StreamInput.ENDPOINT_WINDOW_BYTES)
                         .maxHeaderListSize(snapshot().limits().headerBytes()),
                 CONNECTION_WINDOW_BYTES);
         // A new stream window size normally takes effect when the peer acknowledges our SETTINGS frame. We can apply it
         // at once, because no stream is open yet, so the endpoint will read the frame before any request.
-        created.receiving().initialWindowSize(WideningWindow.ENDPOINT_BYTES);
+        created.receiving().initialWindowSize(StreamInput.ENDPOINT_WINDOW_BYTES);
         if (!waiting.beginFirst(this) && single) {
             end(Http2Error.NO_ERROR);
         }
@@ -430,6 +431,7 @@ final class H2EndpointConnection extends H2Connection<H2EndpointStream> {
             // is covered by its own timeout.
             connectFailed(new ConnectTimeoutException("no HTTP/2 SETTINGS from " + endpoint + " in time"));
         }
+        streams().each(H2EndpointStream::sweepWindow);
         H2Codec of = codec();
         if (of.connection().numActiveStreams() == 0) {
             boolean unwanted =

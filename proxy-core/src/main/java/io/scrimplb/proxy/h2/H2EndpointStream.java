@@ -51,7 +51,7 @@ final class H2EndpointStream implements EndpointStream, H2Stream {
             return;
         }
         stream = created;
-        input = new StreamInput(connection, created, false);
+        input = new StreamInput(connection, created, false, exchange == null ? 0 : exchange.clientKey());
         output = new StreamOutput(connection, created);
         HeadBuffer first = request.first();
         int head = request.headLength();
@@ -237,19 +237,27 @@ final class H2EndpointStream implements EndpointStream, H2Stream {
             }
             return;
         }
-        ByteBuf all = in.takeAll();
-        in.consume(all.readableBytes());
-        try {
-            pass(current, in, all);
-        } finally {
-            all.release();
+        while (reading && exchange == current && !in.isEmpty()) {
+            ByteBuf part = in.take();
+            in.consume(part.readableBytes());
+            try {
+                pass(current, in, part);
+            } finally {
+                part.release();
+            }
+        }
+    }
+
+    void sweepWindow() {
+        if (input != null) {
+            input.sweepWindow();
         }
     }
 
     private void pass(Exchange current, StreamInput in, ByteBuf data) {
         try {
             ByteBuf part = body.take(data, connection.context().alloc());
-            boolean last = in.hasEnded() && in.trailers().length == 0 && !body.endsInChunk();
+            boolean last = in.hasEnded() && in.isEmpty() && in.trailers().length == 0 && !body.endsInChunk();
             if (part != null) {
                 current.responseBody(part, last);
             }
@@ -257,7 +265,7 @@ final class H2EndpointStream implements EndpointStream, H2Stream {
             // Cannot happen: only a chunked body can be malformed, and HTTP/2 has no chunked encoding.
             throw new IllegalStateException(e);
         }
-        if (in.hasEnded() && exchange == current) {
+        if (in.hasEnded() && in.isEmpty() && exchange == current) {
             finish(current, in);
         }
     }

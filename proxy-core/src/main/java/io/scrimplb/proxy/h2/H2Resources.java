@@ -19,7 +19,7 @@ public final class H2Resources {
     private static final int MEMORY_PART = 4;
 
     /**
-     * Flow-control windows stop growing when the event loop has used half of its buffer memory. Larger windows would
+     * Connection windows stop growing when the event loop has used half of its buffer memory. Larger windows would
      * let peers send even more data.
      */
     private static final int EASY_PART = 2;
@@ -39,7 +39,6 @@ public final class H2Resources {
     private List<H2Connection<?>> dirty = new ArrayList<>();
     private List<H2Connection<?>> flushing = new ArrayList<>();
     private long heldBytes;
-    private long givenBytes;
 
     /** @param loops number of event loops that share the memory */
     public H2Resources(Exchange.Pool exchangePool, int loops) {
@@ -137,28 +136,6 @@ public final class H2Resources {
     /** Returns whether so much data is buffered that uploads should pause. */
     boolean full() {
         return heldBytes > budgetBytes;
-    }
-
-    /**
-     * Reserves memory for enlarging a stream's flow-control window. Large windows may use only half of the reservable
-     * memory, so that small windows can still grow.
-     *
-     * @param bytes the amount requested
-     * @param extra whether the window is already large (at least {@code WideningWindow.USUAL_BYTES})
-     * @return the amount granted, which must later be passed to {@link #takeBack}
-     */
-    int lend(int bytes, boolean extra) {
-        long lendable = budgetBytes / EASY_PART / (extra ? 2 : 1);
-        // Reservations (givenBytes) do not cover all memory in use, because a stream may still buffer data after
-        // releasing its reservation. Subtract the buffered data (heldBytes) too.
-        int given = (int) Math.max(0, Math.min(bytes, lendable - givenBytes - heldBytes));
-        givenBytes += given;
-        return given;
-    }
-
-    /** Releases memory that was reserved with {@link #lend}. */
-    void takeBack(int bytes) {
-        givenBytes -= bytes;
     }
 
     /** Returns whether buffered body data uses less than half of its budget. */

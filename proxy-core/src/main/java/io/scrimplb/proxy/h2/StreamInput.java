@@ -1,5 +1,11 @@
 package io.scrimplb.proxy.h2;
 
+import java.util.List;
+import io.netty.handler.codec.http2.DefaultHttp2LocalFlowController;
+import java.util.Objects;
+import io.scrimplb.proxy.transport.KernelSocket;
+import io.scrimplb.proxy.transport.ByteQueue;
+import io.scrimplb.proxy.transport.WindowEstimator;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.handler.codec.http2.Http2Exception;
@@ -17,18 +23,24 @@ import org.jspecify.annotations.Nullable;
  * Flow control holds back the sender in the meantime.
  */
 final class StreamInput {
-    /**
-     * Maximum number of body bytes forwarded at once, so that forwarding can pause soon after the receiver's write
-     * buffer fills up.
-     */
-    private static final int PART_BYTES = 64 * 1024;
+    /** The initial window for a response from an endpoint: one frame of the default size. */
+    static final int ENDPOINT_WINDOW_BYTES = 16 * 1024;
 
     private final H2Connection<?> connection;
     private final Http2Stream stream;
     private final boolean client;
-    private @Nullable WideningWindow window;
+    private final long clientKey;
+    private @Nullable WindowEstimator window;
     private @Nullable ClientDistance distance;
-    private ByteBuf held = Unpooled.EMPTY_BUFFER;
+
+    /** The buffered data, or null if the stream has never had any. */
+    private @Nullable ByteQueue held;
+
+    /** How much the stream's window in the codec exceeds its initial size. */
+    private int growthBytes;
+
+    /** The size of the window's loan, as last reported to the connection. */
+    private int borrowedBytes;
 
     /**
      * All streams share the connection's flow-control window, so data buffered for this stream could use it up and
@@ -49,8 +61,10 @@ final class StreamInput {
      * connections, this class enlarges the window to compensate, if memory allows.
      *
      * @param client whether the peer is a client
+     * @param clientKey the client whose share of memory the window uses
      */
-    StreamInput(H2Connection<?> connection, Http2Stream stream, boolean client) {
+    StreamInput(H2Connection<?> connection, Http2Stream stream, boolean client, long clientKey) {
+this.clientKey = clientKey;
         this.connection = connection;
         this.stream = stream;
         this.client = client;
@@ -78,30 +92,76 @@ final class StreamInput {
         String fault = lengthFault(endsStream);
         ended |= endsStream && fault == null;
         if (fault == null && !endsStream) {
-            adaptWindow(bytes, padding);
+            adaptWindow(bytes + padding);
         }
         return fault;
     }
 
-    private void adaptWindow(int bytes, int padding) {
-        WideningWindow present = window;
-        if (present == null) {
-            present = new WideningWindow(connection, stream, client);
-            window = present;
-            distance = client ? new ClientDistance() : null;
+    private int initialWindowBytes() {
+        return client ? H2Limits.STREAM_WINDOW_BYTES : ENDPOINT_WINDOW_BYTES;
+    }
+
+    private void adaptWindow(int bytes) {
+        WindowEstimator estimator = window;
+        if (estimator == null) {
+            if (receivedBytes < initialWindowBytes() / 8 || remainingBytes() <= initialWindowBytes()) {
+                return;
+            }
+            estimator = new WindowEstimator(connection.h2().loop().memory().budget().lender(), clientKey, initialWindowBytes());
+            window = estimator;
+            distance = client ? new ClientDistance(1_000 * KernelSocket.roundTripMicros(connection.context().channel())) : null;
         }
-        boolean waits = connection.codec().receiving().unconsumedBytes(stream) > bytes + padding;
-        long rest = expected == HeaderLines.NO_LENGTH ? Long.MAX_VALUE : expected - receivedBytes;
+        long now = connection.now();
+        int credit = connection.codec().receiving().windowSize(stream);
         if (distance != null) {
-            int open = connection.codec().receiving().windowSize(stream);
-            distance.received(
-                    bytes + padding,
-                    open,
-                    connection.roundTripNanos(),
-                    connection.h2().loop().now());
+            distance.received(bytes, credit, connection.roundTripNanos(), now);
         }
+        estimator.received(bytes, credit, now);
+        reportConsumed(estimator);
+        applyWindow(estimator);
+    }
+
+    private long remainingBytes() {
+        return expected == HeaderLines.NO_LENGTH ? Long.MAX_VALUE : expected - receivedBytes;
+    }
+
+    /** Tells the estimator how much has been consumed since the last call, according to the codec. */
+    private void reportConsumed(WindowEstimator estimator) {
+        int bytes = estimator.waitingBytes() - connection.codec().receiving().unconsumedBytes(stream);
         boolean near = distance != null && !distance.isFar();
-        present.received(bytes, waits || near, rest);
+        estimator.consumed(Math.max(0, bytes), near ? 0 : Math.max(estimator.bytes(), remainingBytes()));
+    }
+
+    /** Takes back the enlarged window of a transfer that has paused. Call this periodically. */
+    void sweepWindow() {
+        WindowEstimator estimator = window;
+        if (estimator != null && borrowedBytes > 0) {
+            reportConsumed(estimator);
+            estimator.sweep(connection.now());
+            applyWindow(estimator);
+        }
+    }
+
+    private void applyWindow(WindowEstimator estimator) {
+        H2Codec codec = connection.codec();
+        int growth = estimator.bytes() - initialWindowBytes() - growthBytes;
+        int borrowed = estimator.borrowedBytes() - borrowedBytes;
+        growthBytes += growth;
+        borrowedBytes += borrowed;
+        if (codec.closed()) {
+            return;
+        }
+        try {
+            if (borrowed != 0) {
+                connection.borrowed(borrowed);
+            }
+            if (growth != 0 && stream.state().remoteSideOpen()) {
+                codec.receiving().incrementWindowSize(stream, growth);
+                codec.receiving().windowUpdateRatio(stream, 1 - (float) estimator.updateBytes() / estimator.bytes());
+            }
+        } catch (Http2Exception e) {
+            codec.failed(e);
+        }
     }
 
     /** Stores the trailers, which end the stream. Returns an error message, or null if they are valid. */
@@ -148,16 +208,16 @@ final class StreamInput {
     // ---- held data
 
     boolean isEmpty() {
-        return !held.isReadable();
+        return size() == 0;
     }
 
     int size() {
-        return held.readableBytes();
+        return held == null ? 0 : held.bytes();
     }
 
     /** Returns the memory allocated for buffered data. */
     int heldBytes() {
-        return held.capacity();
+        return held == null ? 0 : held.capacity();
     }
 
     /** Appends a copy of the readable bytes. */
@@ -166,16 +226,10 @@ final class StreamInput {
         if (size == 0) {
             return;
         }
-        if (held.writableBytes() < size) {
-            int needed = held.readableBytes() + size;
-            // Allocate spare capacity, or each tiny frame would copy the whole buffer. Double the size if memory is
-            // plentiful, and otherwise add only an eighth.
-            int room = connection.h2().hasSpareMemory() ? needed * 2 : needed + needed / 8;
-            ByteBuf joined = connection.context().alloc().directBuffer(room).writeBytes(held);
-            held.release();
-            held = joined;
+        if (held == null) {
+            held = new ByteQueue();
         }
-        held.writeBytes(data);
+        held.copy(data, size);
         connection.holdInput(size);
         if (client && connection.h2().hasSpareMemory()) {
             lentBytes += size;
@@ -186,17 +240,15 @@ final class StreamInput {
     /** Forwards buffered data for as long as the endpoint accepts it and {@code goesOn} returns true. */
     void forward(Exchange to, BooleanSupplier goesOn) {
         while (goesOn.getAsBoolean() && !isEmpty() && !to.endpointIsFull()) {
-            ByteBuf part = held.slice(held.readerIndex(), Math.min(PART_BYTES, held.readableBytes()));
+            ByteQueue queue = Objects.requireNonNull(held);
+            ByteBuf part = queue.peek();
             int before = part.readableBytes();
             to.forwardBody(part);
             int taken = before - part.readableBytes();
             if (taken == 0 || isEmpty()) {
                 return;
             }
-            held.skipBytes(taken);
-            if (!held.isReadable()) {
-                release();
-            }
+            queue.skip(taken);
             free(taken);
             consume(taken);
         }
@@ -204,24 +256,24 @@ final class StreamInput {
 
     /** Passes all held data to an upgraded connection. */
     void drain(UpgradedStream to) {
-        if (!isEmpty() || ended) {
-            ByteBuf all = takeAll();
+        if (isEmpty() && ended) {
+            to.fromClient(Unpooled.EMPTY_BUFFER, true);
+        }
+        while (!isEmpty()) {
+            ByteBuf part = take();
             try {
-                consume(to.fromClient(all, ended));
+                consume(to.fromClient(part, ended && isEmpty()));
             } finally {
-                all.release();
+                part.release();
             }
         }
     }
 
-    /** Removes and returns all data. The caller releases it and calls {@link #consume}. */
-    ByteBuf takeAll() {
-        ByteBuf all = held;
-        held = Unpooled.EMPTY_BUFFER;
-        if (all.isReadable()) {
-            free(all.readableBytes());
-        }
-        return all;
+    /** Removes and returns the oldest buffer, which must exist. The caller releases it and calls {@link #consume}. */
+    ByteBuf take() {
+        ByteBuf part = Objects.requireNonNull(Objects.requireNonNull(held).poll());
+        free(part.readableBytes());
+        return part;
     }
 
     /** Returns bytes to the flow-control window, so that the peer may send more. */
@@ -237,18 +289,39 @@ final class StreamInput {
         }
     }
 
+    /**
+     * Lets the peer send the rest of a body of known length without waiting for further window updates. The caller is
+     * about to discard that data, so no memory is borrowed for it.
+     */
+    void admitRest() {
+        H2Codec codec = connection.codec();
+        if (ended || expected == HeaderLines.NO_LENGTH || codec.closed() || !stream.state().remoteSideOpen()) {
+            return;
+        }
+        try {
+            for (Http2Stream level : List.of(codec.connection().connectionStream(), stream)) {
+                // Enlarging the window grants the credit. Restoring its size keeps the credit from being renewed.
+                codec.receiving().incrementWindowSize(level, BodyDiscarder.MAX_BYTES);
+                codec.receiving().incrementWindowSize(level, -BodyDiscarder.MAX_BYTES);
+            }
+        } catch (Http2Exception e) {
+            codec.failed(e);
+        }
+    }
+
     /** Discards the buffered data, and lets the peer send the same amount again. */
     void drop() {
-        int size = held.readableBytes();
+        int size = size();
         close();
         consume(size);
     }
 
     /** Releases the memory that was reserved for enlarging this stream's flow-control window. */
     void closeWindow() {
-        WideningWindow present = window;
+        WindowEstimator present = window;
         if (present != null) {
             present.close();
+applyWindow(present);
         }
     }
 
@@ -258,9 +331,9 @@ final class StreamInput {
      */
     void close() {
         closeWindow();
-        int size = held.readableBytes();
-        release();
-        if (size > 0) {
+        int size = size();
+        if (held != null && size > 0) {
+held.release();
             free(size);
         }
     }
@@ -284,11 +357,5 @@ final class StreamInput {
         } catch (Http2Exception e) {
             codec.failed(e);
         }
-    }
-
-    private void release() {
-        ByteBuf last = held;
-        held = Unpooled.EMPTY_BUFFER;
-        last.release();
     }
 }

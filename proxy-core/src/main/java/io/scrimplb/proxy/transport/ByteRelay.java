@@ -147,6 +147,9 @@ public final class ByteRelay implements Sweepable {
      */
     public void start(ByteBuf fromClient, ByteBuf fromEndpoint) {
         watch.restart(System.nanoTime());
+        if (endpoint instanceof WindowLender.Borrower borrower) {
+            borrower.borrowFor(ClientAddresses.clientKey(client));
+        }
         if (events == Events.UNCOUNTED) {
             // This connection comes from another load balancer and carries traffic on behalf of its clients. That load
             // balancer limits each of them, so do not apply our per-client memory limit to its address.

@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
  * epoll channels. For other channels, setters do nothing and getters return 0. Each call makes a system call and must
  * run on the channel's event loop.
  */
-final class KernelSocket {
+public final class KernelSocket {
     /**
      * Maximum amount of data that may wait in a socket's kernel buffer before being sent. Without it, a peer that stops
      * reading could tie up 4 MB. Data that has been sent but not yet acknowledged does not count, so the limit does not
@@ -110,7 +110,7 @@ final class KernelSocket {
     }
 
     /** The shortest round trip so far, in microseconds. */
-    static long roundTripMicros(Channel channel) {
+    public static long roundTripMicros(Channel channel) {
         return Integer.toUnsignedLong(
                 get(channel, SOL_TCP, TCP_INFO, INFO_BYTES).getInt(MIN_RTT));
     }

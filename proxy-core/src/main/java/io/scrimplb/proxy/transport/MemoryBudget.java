@@ -95,6 +95,7 @@ public final class MemoryBudget {
     private final Map<Long, Long> pausedBytes = new ConcurrentHashMap<>();
 
     private final int loops;
+    private @Nullable WindowLender lender;
     private volatile long reservedHeapBytes;
     private volatile long banBytes;
     private volatile long shortageEndNanos = System.nanoTime();
@@ -142,6 +143,17 @@ public final class MemoryBudget {
      */
     public void reserveForBans(long bytes) {
         banBytes = bytes;
+    }
+
+    /**
+     * Returns the lender for flow-control windows. It lends 4/5 of the buffer budget at most, so that full windows alone
+     * never cause connections to be closed.
+     */
+    public synchronized WindowLender lender() {
+        if (lender == null) {
+            lender = new WindowLender(bufferBytes / 5 * 4, TightAllocator::unpooledBytes);
+        }
+        return lender;
     }
 
     /** Returns the limit for all connections together. */

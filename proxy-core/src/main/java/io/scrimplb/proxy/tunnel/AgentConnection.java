@@ -31,7 +31,7 @@ final class AgentConnection extends TunnelConnection {
 
     /**
      * Ping interval of a busy connection, in timer ticks. Traffic already keeps such a connection alive, so these pings
-     * serve only to measure the round-trip time and can be infrequent.
+     * serve only to detect a peer that does not read, and can be infrequent.
      */
     private static final int PING_TICKS = 20;
 
@@ -68,11 +68,10 @@ final class AgentConnection extends TunnelConnection {
             int slot,
             EventLoops loops,
             Supplier<AgentFlows> flows,
-            StreamWindow.Budget budget,
             Function<TunnelTarget, Destination> destinations,
             Predicate<WireStream> full,
             Runnable changed) {
-        super(channel, true, settingsOf(slot), PING_TICKS, budget);
+        super(channel, true, settingsOf(slot), PING_TICKS);
         this.loops = loops;
         this.loop = loops.loops().get(0);
         this.destinations = destinations;
@@ -124,8 +123,9 @@ final class AgentConnection extends TunnelConnection {
         TunnelTarget target = TunnelTarget.parse(String.valueOf(head.method()), String.valueOf(head.authority()))
                 .orElse(null);
         Destination to = target == null ? Destination.NONE : destinations.apply(target);
-        if (to instanceof Destination.Sockets sockets && !sockets.addresses().isEmpty()) {
-            stream.socket = loops.dialer().find(sockets.addresses().get(0)).orElse(null);
+        // UDP flows have their own shares; see AgentFlows.
+if (target != null && !target.udp() && to instanceof Destination.Sockets sockets && !sockets.addresses().isEmpty()) {
+            stream.application = sockets.addresses().get(0);
         }
         if (streams().size() > MAX_STREAMS || full.test(stream)) {
             refuse(streamId, TunnelConnectError.FULL);

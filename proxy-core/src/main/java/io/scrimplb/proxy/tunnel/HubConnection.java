@@ -42,8 +42,8 @@ final class HubConnection extends TunnelConnection {
     private boolean backendRests;
 
     /** @param changed called when the connection becomes ready, and when it stops accepting new streams */
-    HubConnection(Channel channel, StreamWindow.Budget budget, Consumer<HubConnection> changed) {
-        super(channel, false, new Http2Settings().pushEnabled(false).maxConcurrentStreams(0), PING_TICKS, budget);
+    HubConnection(Channel channel, Consumer<HubConnection> changed) {
+        super(channel, false, new Http2Settings().pushEnabled(false).maxConcurrentStreams(0), PING_TICKS);
         this.changed = changed;
     }
 
@@ -70,7 +70,7 @@ final class HubConnection extends TunnelConnection {
      * small requests avoid a connection that carries a download.
      */
     long load() {
-        return isDoubtful() ? Long.MAX_VALUE : streams().size() + recentBytes() / StreamWindow.FIRST_BYTES;
+        return isDoubtful() ? Long.MAX_VALUE : streams().size() + recentBytes() / WireStream.INITIAL_WINDOW_BYTES;
     }
 
     /**

@@ -20,7 +20,6 @@ final class HubTunnel {
      */
     static final int MAX_CONNECTIONS = 3 * TunnelConnection.SLOTS;
 
-    private final StreamWindow.Budget budget;
     private final ByteAllowance datagrams;
     private final List<HubConnection> connections = new ArrayList<>();
 
@@ -33,8 +32,7 @@ final class HubTunnel {
     private volatile int ready;
     private volatile TunnelHub.@Nullable Ends ends;
 
-    HubTunnel(StreamWindow.Budget budget, ByteAllowance datagrams) {
-        this.budget = budget;
+    HubTunnel(ByteAllowance datagrams) {
         this.datagrams = datagrams;
     }
 
@@ -68,7 +66,7 @@ final class HubTunnel {
                     .orElse(connections.get(0))
                     .cut();
         }
-        HubConnection connection = new HubConnection(channel, budget, this::changed);
+        HubConnection connection = new HubConnection(channel, this::changed);
         connections.add(connection);
         ends = channel.remoteAddress() instanceof InetSocketAddress remote
                         && channel.localAddress() instanceof InetSocketAddress local

@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.tunnel;
 
+import io.scrimplb.proxy.transport.ByteQueue;
 import io.netty.buffer.ByteBuf;
 import io.scrimplb.proxy.transport.Loop;
 import io.scrimplb.proxy.transport.Sweepable;
@@ -20,7 +21,7 @@ final class ReceiveBacklog implements Sweepable {
     private int sweepIndex = NOT_SWEPT;
 
     /**
-     * @param weight how many bytes to charge to the memory budget for each buffered byte
+     * @param weight how many bytes to charge to the memory budget for each byte of the initial window
      * @param cut aborts the stream
      */
     ReceiveBacklog(Loop loop, int weight, Runnable cut) {
@@ -76,7 +77,8 @@ final class ReceiveBacklog implements Sweepable {
 
     @Override
     public long heldBytes() {
-        return (long) weight * unread.bytes();
+        // Data beyond the initial window needs no safety margin, because memory was borrowed for it in advance.
+        return unread.bytes() + (weight - 1L) * Math.min(unread.bytes(), WireStream.INITIAL_WINDOW_BYTES);
     }
 
     @Override

@@ -1,5 +1,9 @@
 package io.scrimplb.proxy.tunnel;
 
+import io.netty.channel.Channel;
+import io.scrimplb.proxy.transport.ClientAddresses;
+import io.scrimplb.proxy.transport.WindowLender;
+import io.scrimplb.proxy.transport.ByteQueue;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.AbstractChannel;
 import io.netty.channel.ChannelConfig;
@@ -38,12 +42,12 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Use the channel only on its event loop. On the tunnel thread, a {@link TunnelStream} represents the same stream.
  */
-final class StreamChannel extends AbstractChannel implements DuplexChannel, UnreadInput.Source {
+final class StreamChannel extends AbstractChannel implements DuplexChannel, UnreadInput.Source, WindowLender.Borrower {
     /**
      * The number of bytes to consume before sending a flow-control update to the tunnel thread. Batching the updates
      * saves thread switches. The value must be less than half the window, or the peer could stall.
      */
-    private static final int REPORTED_BYTES = StreamWindow.FIRST_BYTES / 4;
+    private static final int REPORTED_BYTES = WireStream.INITIAL_WINDOW_BYTES / 4;
 
     private static final ChannelMetadata METADATA = new ChannelMetadata(false);
 
@@ -60,6 +64,9 @@ final class StreamChannel extends AbstractChannel implements DuplexChannel, Unre
     private boolean readWanted;
     private boolean readScheduled;
     private int unreportedBytes;
+
+    /** Whose share of memory the window uses. A backend does not know the clients, so it has a share per application. */
+    private long client;
 
     /** Number of buffers at the head of the write queue that have been passed to the tunnel thread. */
     private int passedOn;
@@ -98,6 +105,15 @@ final class StreamChannel extends AbstractChannel implements DuplexChannel, Unre
         this.unread = new ReceiveBacklog(loop, unreadWeight, this::cutOff);
     }
 
+    WindowLender lender() {
+        return memory.budget().lender();
+    }
+
+    @Override
+    public void borrowFor(long clientKey) {
+        client = clientKey;
+    }
+
     // ---- reuse for another request; see the package description
 
     @Override
@@ -117,7 +133,7 @@ final class StreamChannel extends AbstractChannel implements DuplexChannel, Unre
      */
     @Override
     public boolean mayBlockSender() {
-        return unread.bytes() >= StreamWindow.FIRST_BYTES / 4;
+        return unread.bytes() >= WireStream.INITIAL_WINDOW_BYTES / 4;
     }
 
     /**
@@ -262,7 +278,7 @@ final class StreamChannel extends AbstractChannel implements DuplexChannel, Unre
         if (any) {
             pipeline().fireChannelReadComplete();
             if (unreportedBytes >= REPORTED_BYTES && stream != null) {
-                stream.read(unreportedBytes);
+                stream.read(unreportedBytes, client);
                 unreportedBytes = 0;
             }
         }
@@ -396,6 +412,7 @@ final class StreamChannel extends AbstractChannel implements DuplexChannel, Unre
 
     private void begin(InetSocketAddress to, ChannelPromise promise) {
         remote = to;
+        client = to.hashCode();
         connecting = promise;
         Future<?> deadline = eventLoop()
                 .schedule(() -> promise.tryFailure(late()), options.getConnectTimeoutMillis(), TimeUnit.MILLISECONDS);

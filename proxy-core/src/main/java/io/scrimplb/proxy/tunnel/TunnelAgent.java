@@ -1,5 +1,8 @@
 package io.scrimplb.proxy.tunnel;
 
+import java.net.SocketAddress;
+import java.util.Collection;
+import java.util.Objects;
 import io.netty.channel.Channel;
 import io.scrimplb.proxy.transport.EventLoops;
 import io.scrimplb.proxy.transport.Footprint;
@@ -44,8 +47,8 @@ public final class TunnelAgent implements AutoCloseable {
     private static final long STREAM_HEAP_BYTES = 2 * Footprint.SOCKET;
 
     /**
-     * Keeps one application's Unix socket from using up the limit on tunnel streams. The number of streams to that
-     * socket may be at most this multiple of the unused capacity. A single socket can therefore take 80% of the limit.
+     * Keeps one application from using up the limit on tunnel streams. The number of streams to that
+     * application may be at most this multiple of the unused capacity. It can therefore take 80% of the limit.
      */
     private static final int SHARE_OF_FREE = 4;
 
@@ -60,7 +63,6 @@ public final class TunnelAgent implements AutoCloseable {
     private volatile boolean inUse;
 
     // These fields are confined to the tunnel thread.
-    private final StreamWindow.Budget budget = new StreamWindow.Budget();
     private final Set<AgentConnection> connections = new HashSet<>();
     private @Nullable AgentFlows flows;
     private boolean stopping;
@@ -145,37 +147,48 @@ public final class TunnelAgent implements AutoCloseable {
 
     private AgentConnection begin(Channel channel, int slot, Runnable changed) {
         AgentConnection connection =
-                new AgentConnection(channel, slot, loops, this::flows, budget, destinations, this::isOverfull, () -> {
-                    inUse = streams() > 0;
+                new AgentConnection(channel, slot, loops, this::flows, destinations, this::isOverfull, () -> {
+                    inUse = streams(connections) > 0;
                     changed.run();
                 });
         connections.add(connection);
         channel.closeFuture().addListener(closed -> {
             connections.remove(connection);
-            inUse = streams() > 0;
+            inUse = streams(connections) > 0;
             checkDrained();
         });
         return connection;
     }
 
     /**
-     * Returns whether a new stream exceeds the total stream limit or the limit for its Unix socket. The stream counts
+     * Returns whether a new stream exceeds the total stream limit or the limit for its application. The stream counts
      * must already include {@code added}.
      */
     private boolean isOverfull(WireStream added) {
-        long free = maxStreams - streams();
-        if (added.socket == null || free > maxStreams / SHARE_OF_FREE) {
-            return free < 0;
-        }
-        long own = connections.stream()
-                .flatMap(connection -> connection.streams().values().stream())
-                .filter(stream -> stream.socket == added.socket)
-                .count();
-        return own > SHARE_OF_FREE * free;
+        // With plenty of memory, the tunnel to one load balancer fills up before this process does.
+        SocketAddress peer = added.connection.channel.remoteAddress();
+        List<AgentConnection> sameTunnel = connections.stream()
+                .filter(connection -> Objects.equals(peer, connection.channel.remoteAddress()))
+                .toList();
+        return exceedsShare(added, connections, maxStreams)
+                || exceedsShare(added, sameTunnel, (long) Math.max(TunnelConnection.SLOTS, sameTunnel.size()) * TunnelConnection.MAX_STREAMS);
     }
 
-    private long streams() {
-        return connections.stream()
+    private static boolean exceedsShare(WireStream added, Collection<AgentConnection> among, long limit) {
+        InetSocketAddress application = added.application;
+        long free = limit - streams(among);
+        if (application == null || free < 0 || free > limit / SHARE_OF_FREE) {
+            return free < 0;
+        }
+        long own = among.stream()
+                .flatMap(connection -> connection.streams().values().stream())
+                .filter(stream -> application.equals(stream.application))
+                .count();
+        return own > SHARE_OF_FREE * Math.max(1, free);
+    }
+
+    private static long streams(Collection<AgentConnection> among) {
+        return among.stream()
                 .mapToLong(connection -> connection.streams().size())
                 .sum();
     }

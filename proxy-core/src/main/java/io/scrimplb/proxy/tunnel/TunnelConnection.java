@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.tunnel;
 
+import io.netty.handler.codec.http2.Http2Flags;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
@@ -88,11 +89,9 @@ abstract class TunnelConnection {
     final TunnelWriter writer;
     private final TunnelReader reader;
     private final boolean backend;
-    private final StreamWindow.Budget budget;
     private final int pingTicks;
     private final IntObjectMap<WireStream> streams = new IntObjectHashMap<>();
     private final List<TunnelStream> withNewBytes = new ArrayList<>();
-    private long roundTripNanos = Long.MAX_VALUE;
     private long recentBytes;
 
     /** Bytes received since the last connection window update. */
@@ -116,10 +115,9 @@ abstract class TunnelConnection {
      * @param own settings to send in addition to the common settings
      * @param pingTicks the number of ticks between this side's pings
      */
-    TunnelConnection(Channel channel, boolean backend, Http2Settings own, int pingTicks, StreamWindow.Budget budget) {
+    TunnelConnection(Channel channel, boolean backend, Http2Settings own, int pingTicks) {
         this.channel = channel;
         this.backend = backend;
-        this.budget = budget;
         this.pingTicks = pingTicks;
         EventLoops.limitBuffers(channel);
         SslHandler tls = channel.pipeline().get(SslHandler.class);
@@ -135,7 +133,7 @@ abstract class TunnelConnection {
         if (!backend) {
             writer.preface();
         }
-        writer.settings(own.initialWindowSize(StreamWindow.FIRST_BYTES)
+        writer.settings(own.initialWindowSize(WireStream.INITIAL_WINDOW_BYTES)
                 .maxFrameSize(TunnelWriter.MAX_FRAME_BYTES)
                 .maxHeaderListSize(TunnelReader.MAX_CONTROL_BYTES));
         writer.windowUpdate(0, CONNECTION_WINDOW_BYTES);
@@ -162,15 +160,9 @@ abstract class TunnelConnection {
         return doubtful;
     }
 
-    /**
-     * Returns the shortest measured ping time, or 0 if there is none yet.
-     *
-     * <p>The longer this time, the larger the flow-control windows. Using the average instead of the minimum would
-     * cause a feedback loop: larger windows let more data queue up, which delays the pings and enlarges the windows
-     * again.
-     */
-    final long roundTripNanos() {
-        return roundTripNanos == Long.MAX_VALUE ? 0 : roundTripNanos;
+    /** Returns the time of the tunnel thread's clock, in nanoseconds. */
+    final long now() {
+        return channel.eventLoop().ticker().nanoTime();
     }
 
     /** Returns the approximate number of bytes sent and received in the last second. */
@@ -189,7 +181,7 @@ abstract class TunnelConnection {
     }
 
     final WireStream add(int streamId) {
-        WireStream stream = new WireStream(streamId, this, new StreamWindow(budget, System.nanoTime()));
+        WireStream stream = new WireStream(streamId, this);
         streams.put(streamId, stream);
         wake();
         return stream;
@@ -267,6 +259,9 @@ abstract class TunnelConnection {
     void tick() {
         recentBytes = resting ? 0 : recentBytes / 2;
         ticks++;
+        for (WireStream stream : streams.values()) {
+            stream.sweep();
+        }
         doubtful = ++silentTicks >= DOUBTFUL_TICKS;
         if (silentTicks >= DEAD_TICKS || (writer.pingWaits() && ticks - pingedAtTicks >= UNREAD_TICKS)) {
             cut();
@@ -388,8 +383,17 @@ abstract class TunnelConnection {
         }
 
         @Override
-        public void onPingAckRead(ChannelHandlerContext ctx, long sentNanos) {
-            roundTripNanos = Math.min(roundTripNanos, Math.max(0, System.nanoTime() - sentNanos));
+        public void onUnknownFrame(ChannelHandlerContext ctx, byte type, int streamId, Http2Flags flags, ByteBuf payload) {
+            WireStream stream = streams.get(streamId);
+            int bytes = payload.readableBytes() == Integer.BYTES ? payload.readInt() : 0;
+            if (stream == null || bytes <= 0) {
+                return;
+            }
+            if (type == TunnelWriter.RECALL_CREDIT) {
+                stream.returnCredit(bytes);
+            } else if (type == TunnelWriter.RETURN_CREDIT) {
+                stream.creditReturned(bytes);
+            }
         }
 
         @Override

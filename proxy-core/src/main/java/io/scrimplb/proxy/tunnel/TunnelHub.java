@@ -40,7 +40,7 @@ public final class TunnelHub implements Dialer.Tunnels, AutoCloseable {
     static final int MAX_EARLY = 128;
 
     /**
-     * Each unread byte of a stream counts as three bytes in the memory budget. The extra bytes cover unused buffer
+     * Each unread byte in a stream's initial window counts as three bytes in the memory budget. The extra bytes cover unused buffer
      * space and data passing between threads. We overestimate because running out of memory would break the whole
      * tunnel.
      */
@@ -65,7 +65,6 @@ public final class TunnelHub implements Dialer.Tunnels, AutoCloseable {
     // These fields are confined to the tunnel thread.
     private final Map<String, InetAddress> addresses = new HashMap<>();
     private final Map<Channel, String> early = new LinkedHashMap<>();
-    private StreamWindow.@Nullable Budget budget;
     private boolean goingAway;
 
     private volatile @Nullable EventLoops thread;
@@ -171,11 +170,7 @@ public final class TunnelHub implements Dialer.Tunnels, AutoCloseable {
     }
 
     private HubTunnel tunnel(InetAddress address) {
-        if (budget == null) {
-            budget = new StreamWindow.Budget();
-        }
-        StreamWindow.Budget shared = budget;
-        return tunnels.computeIfAbsent(address, unknown -> new HubTunnel(shared, datagrams.part()));
+        return tunnels.computeIfAbsent(address, unknown -> new HubTunnel(datagrams.part()));
     }
 
     @Override

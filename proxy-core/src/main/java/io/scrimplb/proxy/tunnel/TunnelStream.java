@@ -1,5 +1,7 @@
 package io.scrimplb.proxy.tunnel;
 
+import io.scrimplb.proxy.transport.WindowEstimator;
+import io.scrimplb.proxy.transport.ByteQueue;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.EventLoop;
 import io.netty.handler.codec.http2.Http2Error;
@@ -61,11 +63,11 @@ final class TunnelStream {
      * Reports that the channel's handlers have consumed the given number of bytes, so that flow control can let the
      * peer send more.
      */
-    void read(int bytes) {
+    void read(int bytes, long client) {
         ask(() -> {
             WireStream at = wire;
             if (at != null) {
-                at.read(bytes);
+                at.read(bytes, client);
             }
         });
     }
@@ -123,7 +125,7 @@ final class TunnelStream {
             abandoned.run();
             return;
         }
-        at.window.close();
+        at.closeWindow();
         if (at.hasUnsentBytes()) {
             // Flush pending data before the reset. It may be important, such as the response that rejects an upload.
             at.connection.writer.flush();
@@ -151,6 +153,10 @@ final class TunnelStream {
 
     boolean isClosed() {
         return closed;
+    }
+
+    WindowEstimator newWindow() {
+        return new WindowEstimator(channel.lender(), 0, WireStream.INITIAL_WINDOW_BYTES);
     }
 
     void begin(WireStream stream) {

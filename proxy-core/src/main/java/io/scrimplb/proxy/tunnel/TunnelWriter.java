@@ -45,6 +45,15 @@ final class TunnelWriter {
      */
     static final short REUSE_MARK = 0x40;
 
+    /**
+     * A custom frame type that asks the peer to give up some of a stream's unused flow-control credit. HTTP/2 has no way
+     * to do this, and an idle stream would otherwise keep the large window of its last transfer.
+     */
+    static final byte RECALL_CREDIT = (byte) 0xf0;
+
+    /** The answer to {@link #RECALL_CREDIT}, which states how many bytes of credit were given up. */
+    static final byte RETURN_CREDIT = (byte) 0xf1;
+
     private static final int HEAD_BYTES = Http2CodecUtil.FRAME_HEADER_LENGTH;
 
     private final Channel channel;
@@ -115,6 +124,11 @@ final class TunnelWriter {
     /** @param streamId the stream, or 0 for the connection-level window */
     void windowUpdate(int streamId, int bytes) {
         Http2Frames.windowUpdate(control(), streamId, bytes);
+    }
+
+    /** @param type {@link #RECALL_CREDIT} or {@link #RETURN_CREDIT} */
+    void credit(byte type, int streamId, int bytes) {
+        Http2Frames.begin(control(), Integer.BYTES, type, 0, streamId).writeInt(bytes);
     }
 
     void ping(long data) {

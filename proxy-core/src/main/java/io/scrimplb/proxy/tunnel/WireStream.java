@@ -1,5 +1,7 @@
 package io.scrimplb.proxy.tunnel;
 
+import java.net.InetSocketAddress;
+import io.scrimplb.proxy.transport.WindowEstimator;
 import io.netty.buffer.ByteBuf;
 import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Exception;
@@ -14,9 +16,11 @@ import org.jspecify.annotations.Nullable;
  * queued for sending. Confined to the tunnel thread.
  */
 final class WireStream {
+    /** The initial window is small, to limit how much data is buffered for a reader that stalls at once. */
+    static final int INITIAL_WINDOW_BYTES = 64 * 1024;
+
     final int id;
     final TunnelConnection connection;
-    final StreamWindow window;
 
     /**
      * The receiver of this stream's data and events. It is null while a backend is still connecting to the application,
@@ -25,9 +29,9 @@ final class WireStream {
     @Nullable
     TunnelStream owner;
 
-    /** On a backend, the Unix socket that this stream leads to; otherwise null. */
+    /** On a backend, the address of the application that this stream leads to; otherwise null. */
     @Nullable
-    LocalEndpoint socket;
+    InetSocketAddress application;
 
     /** Whether this stream is in the round-robin queue of the {@link TunnelWriter}. */
     boolean scheduled;
@@ -55,20 +59,22 @@ final class WireStream {
     private long credit;
 
     /** The number of bytes that the peer may still send. */
-    private int allowedBytes = StreamWindow.FIRST_BYTES;
+    private int allowedBytes = INITIAL_WINDOW_BYTES;
 
-    /** The number of consumed bytes that have not yet been reported to the peer in a WINDOW_UPDATE. */
-    private int readBytes;
+    /** Sizes the receive window. Null until data arrives for the stream's owner. */
+    private @Nullable WindowEstimator window;
+
+    /** Whether the peer has been asked to return credit, and has sent neither an answer nor data since. */
+    private boolean recalled;
 
     private boolean outputEnds;
     private boolean outputEnded;
     private boolean inputEnded;
     private boolean closed;
 
-    WireStream(int id, TunnelConnection connection, StreamWindow window) {
+    WireStream(int id, TunnelConnection connection) {
         this.id = id;
         this.connection = connection;
-        this.window = window;
     }
 
     /**
@@ -155,6 +161,13 @@ final class WireStream {
     void receives(int bytes) throws Http2Exception {
         allowedBytes -= bytes;
         TunnelReader.require(allowedBytes >= 0 && !inputEnded, "more data than the stream's window allows");
+        recalled = false;
+        if (window == null && owner != null) {
+            window = owner.newWindow();
+        }
+        if (window != null) {
+            window.received(bytes, allowedBytes, connection.now());
+        }
     }
 
     void endInput() {
@@ -162,20 +175,57 @@ final class WireStream {
         closeIfEnded();
     }
 
-    /**
-     * Records that received bytes have been consumed. A WINDOW_UPDATE is sent once half of the window has been
-     * consumed, or when the window grows.
-     */
-    void read(int bytes) {
-        if (closed) {
+    /** Records that received bytes have been consumed on behalf of a client, and lets the peer send more. */
+    void read(int bytes, long client) {
+        if (window != null) {
+            window.setClient(client);
+            window.consumed(bytes, closed || inputEnded ? 0 : Long.MAX_VALUE);
+            grantCredit(window);
+        }
+    }
+
+    private void grantCredit(WindowEstimator estimator) {
+        int bytes = estimator.bytes() - estimator.waitingBytes() - allowedBytes;
+        if (!closed && bytes >= estimator.updateBytes()) {
+            connection.writer.windowUpdate(id, bytes);
+            allowedBytes += bytes;
+        }
+    }
+
+    /** Shrinks the window of a paused transfer, and recalls the credit that is no longer backed by memory. */
+    void sweep() {
+        if (window == null) {
             return;
         }
-        int more = window.read(bytes, connection.roundTripNanos(), System.nanoTime());
-        readBytes += bytes + more;
-        if (readBytes >= window.bytes() / 2) {
-            connection.writer.windowUpdate(id, readBytes);
-            allowedBytes += readBytes;
-            readBytes = 0;
+        window.sweep(connection.now());
+        int excess = allowedBytes - INITIAL_WINDOW_BYTES - window.borrowedBytes();
+        if (excess > 0 && !recalled) {
+            recalled = true;
+            connection.writer.credit(TunnelWriter.RECALL_CREDIT, id, excess);
+        }
+    }
+
+    /** Gives up as much of the recalled credit as is still unused, but keeps the initial window. */
+    void returnCredit(int recalledBytes) {
+        int bytes = (int) Math.min(recalledBytes, Math.max(0, credit));
+        if (bytes > 0) {
+            credit -= bytes;
+            connection.writer.credit(TunnelWriter.RETURN_CREDIT, id, bytes);
+        }
+    }
+
+    void creditReturned(int bytes) {
+        recalled = false;
+        allowedBytes = Math.max(0, allowedBytes - bytes);
+        if (window != null) {
+            grantCredit(window);
+        }
+    }
+
+    /** Repays the memory borrowed for the window. Call this once the stream's buffered data has been released. */
+    void closeWindow() {
+        if (window != null) {
+            window.close();
         }
     }
 

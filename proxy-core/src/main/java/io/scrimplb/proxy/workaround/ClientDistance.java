@@ -27,6 +27,7 @@ public final class ClientDistance {
      */
     private static final double CERTAIN_NANOS = 85_000_000;
 
+    private static final long FAR_NANOS = 5_000_000;
     private static final int MIN_ROUNDS = 3;
 
     private long shortestRoundNanos = Long.MAX_VALUE;
@@ -41,6 +42,15 @@ public final class ClientDistance {
     private int creditBytes = -1;
 
     private boolean far;
+    private final boolean certain;
+
+    /**
+     * @param tcpRoundTripNanos the shortest round trip that the kernel has measured, or 0 if unknown. A busy client does
+     *     not distort this value, so a long one needs no further evidence. A short one may only reach as far as a relay
+     */
+    public ClientDistance(long tcpRoundTripNanos) {
+        certain = tcpRoundTripNanos >= FAR_NANOS;
+    }
 
     /**
      * Records received data and updates the estimate of the client's latency.
@@ -70,6 +80,6 @@ public final class ClientDistance {
 
     /** Returns whether the client is so far away that its upload should get a larger flow-control window. */
     public boolean isFar() {
-        return far;
+        return certain || far;
     }
 }

@@ -33,8 +33,12 @@ class EarlyAnswerTest {
     final ProxyFixture proxy = new ProxyFixture();
 
     private void start(TlsEngine engine) {
+start(engine, 413);
+}
+
+private void start(TlsEngine engine, int status) {
         HttpEndpoint endpoint = proxy.with(HttpEndpoint.start(exchange -> {
-            exchange.send(413, "too much");
+            exchange.send(status, "too much");
             exchange.closeAfterwards();
         }));
         proxy.by(engine)
@@ -103,5 +107,16 @@ class EarlyAnswerTest {
             statuses.add(new String(running.getInputStream().readAllBytes(), StandardCharsets.UTF_8));
         }
         assertThat(statuses).containsOnly("413");
+    }
+
+    @Test
+    void curlFinishesAfterASuccessfulResponseThatIgnoresItsBody(@TempDir Path directory) throws Exception {
+        Prerequisite.program("curl");
+        start(TlsEngine.AUTO, 200);
+        Path upload = Files.write(directory.resolve("upload"), new byte[UPLOAD_BYTES]);
+        ProcessBuilder curl = new ProcessBuilder("curl", "-sSk", "--http2", "-XGET", "--data-binary", "@" + upload);
+        curl.command().addAll(List.of("-m" + PATIENCE.toSeconds(), "https://127.0.0.1:" + proxy.web().getPort()));
+
+        assertThat(curl.redirectErrorStream(true).start().getInputStream()).hasContent("too much");
     }
 }

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.ParameterizedTest;
 import io.scrimplb.proxy.ProxyEngine;
 import io.scrimplb.proxy.ProxyOptions;
 import io.scrimplb.proxy.partners.AcceptingSocket;
@@ -313,15 +315,16 @@ final class TunnelTest {
         assertThat(two.get(0).get("a.test", "/").text()).isEqualTo("home");
     }
 
-    @Test
-    void aFloodedLocalEndpointLeavesStreamsToOtherApplications() throws Exception {
+    @ParameterizedTest
+@ValueSource(booleans = {true, false})
+    void aFloodedApplicationLeavesStreamsToOtherApplications(boolean unixSocket) throws Exception {
         HttpEndpoint flooded = proxy.with(HttpEndpoint.named("flooded"));
         HttpEndpoint other = proxy.with(HttpEndpoint.named("other"));
         Optional<LocalEndpoint> local = Optional.of(() -> "unix:/flooded");
         tunnel.startBackend(10, tunnel.port())
                 .loops()
                 .dialer()
-                .addLocalEndpoints(address -> address.equals(flooded.address()) ? local : Optional.empty());
+                .addLocalEndpoints(address -> unixSocket && address.equals(flooded.address()) ? local : Optional.empty());
         tunnel.awaitOpen();
         proxy.swap(SpecBuilder.bare()
                 .upstream("a", tunnel.announce(flooded.address()))

@@ -42,7 +42,7 @@ final class HostileBackendTest {
     void open() {
         channel.freezeTime();
         channel.pipeline().addLast(output);
-        connection = new HubConnection(channel, new StreamWindow.Budget(0), changed -> {});
+        connection = new HubConnection(channel, changed -> {});
         channel.runPendingTasks();
         channel.releaseOutbound();
         send(Http2FrameTypes.SETTINGS, 0, 0, 0xf5, 0xc0, 0, 0, 0, 0);
@@ -122,7 +122,7 @@ final class HostileBackendTest {
     void itCannotSendBeyondTheWindowOfAStream(int excess, boolean staysOpen) {
         connection.add(3);
 
-        send(Http2FrameTypes.DATA, 0, 3, new int[StreamWindow.FIRST_BYTES - 1]);
+        send(Http2FrameTypes.DATA, 0, 3, new int[WireStream.INITIAL_WINDOW_BYTES - 1]);
         send(Http2FrameTypes.DATA, 0, 3, new int[1 + excess]);
 
         assertThat(channel.isOpen()).isEqualTo(staysOpen);

@@ -102,7 +102,7 @@ final class RestingConnectionTest {
         try (EventLoops loops = EventLoops.single(SocketApi.NIO)) {
             channel.freezeTime();
             var first = new AgentConnection(
-                    channel, 0, loops, () -> null, new StreamWindow.Budget(0), to -> null, stream -> false, () -> {});
+                    channel, 0, loops, () -> null, to -> null, stream -> false, () -> {});
             channel.writeInbound(Http2CodecUtil.connectionPrefaceBuf());
             send(Http2FrameTypes.SETTINGS, 0, "");
             writesIn(10, true);
@@ -116,7 +116,7 @@ final class RestingConnectionTest {
 
     private void open(String settings) {
         channel.freezeTime();
-        connection = new HubConnection(channel, new StreamWindow.Budget(0), changed -> {});
+        connection = new HubConnection(channel, changed -> {});
         send(Http2FrameTypes.SETTINGS, 0, settings);
         channel.releaseOutbound();
     }

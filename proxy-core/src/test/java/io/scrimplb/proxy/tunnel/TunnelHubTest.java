@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.scrimplb.proxy.transport.ByteQueue;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandler;
@@ -137,7 +138,7 @@ final class TunnelHubTest {
     @Test
     void bytesThatComeOneByOneShareBuffers() {
         ByteQueue unread = new ByteQueue();
-        for (int i = 0; i < StreamWindow.FIRST_BYTES / 4; i++) {
+        for (int i = 0; i < WireStream.INITIAL_WINDOW_BYTES / 4; i++) {
             ByteQueue one = new ByteQueue();
             one.copy(Unpooled.wrappedBuffer(new byte[1]), 1);
             unread.take(one);
@@ -151,7 +152,7 @@ final class TunnelHubTest {
             next.release();
         }
         assertThat(buffers).isLessThan(10);
-        assertThat(capacity).isLessThanOrEqualTo(StreamWindow.FIRST_BYTES / 2);
+        assertThat(capacity).isLessThanOrEqualTo(WireStream.INITIAL_WINDOW_BYTES / 2);
     }
 
     @Test

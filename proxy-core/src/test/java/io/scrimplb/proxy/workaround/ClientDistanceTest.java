@@ -11,7 +11,7 @@ final class ClientDistanceTest {
     private static final long MILLI = 1_000_000;
 
     private static boolean isFar(int roundTripMillis, int millisForAWindow) {
-        ClientDistance distance = new ClientDistance();
+        ClientDistance distance = new ClientDistance(0);
         for (int frame = 0; frame < 200; frame++) {
             distance.received(FRAME, WINDOW - FRAME, roundTripMillis * MILLI, frame * millisForAWindow * MILLI / 4);
         }
@@ -37,5 +37,11 @@ final class ClientDistanceTest {
     @Test
     void aShortDelayNeedsManyRounds() {
         assertThat(isFar(5, 5)).isFalse();
+    }
+
+    @Test
+    void aLongRoundTripThatTheKernelMeasuredNeedsNoRounds() {
+        assertThat(new ClientDistance(20 * MILLI).isFar()).isTrue();
+        assertThat(new ClientDistance(MILLI).isFar()).isFalse();
     }
 }
