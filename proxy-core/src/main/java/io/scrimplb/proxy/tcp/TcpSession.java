@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.tcp;
 
+import io.scrimplb.proxy.transport.ReceiveWindow;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
@@ -103,11 +104,11 @@ public final class TcpSession extends SweepableHandler implements ByteRelay.Even
         this.attempt = new Attempt(loop, context.trials());
     }
 
-    /** Sets the channel options for a session: no automatic reads, half-close, and a small receive buffer. */
+    /** Sets the channel options for a session: no automatic reads, half-close, and a suitable receive buffer. */
     public static void prepare(Channel client) {
         client.config().setOption(ChannelOption.AUTO_READ, false);
         client.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, true);
-        client.config().setOption(ChannelOption.SO_RCVBUF, EventLoops.RECEIVE_BUFFER_BYTES);
+        ReceiveWindow.limitSession(client);
     }
 
     @Override

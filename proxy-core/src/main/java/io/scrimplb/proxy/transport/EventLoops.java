@@ -30,7 +30,7 @@ public final class EventLoops implements AutoCloseable {
      * <p>Be careful about raising it. When the sender half-closes, Netty's epoll transport copies the whole buffer into
      * this process's memory, even if reading is paused.
      */
-    public static final int RECEIVE_BUFFER_BYTES = 256 * 1024;
+    static final int RECEIVE_BUFFER_BYTES = 256 * 1024;
 
     private static final Logger log = LoggerFactory.getLogger(EventLoops.class);
 

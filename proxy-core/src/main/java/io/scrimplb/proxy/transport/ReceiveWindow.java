@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.transport;
 
+import java.net.InetSocketAddress;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelException;
@@ -17,6 +18,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The buffer fills up whenever the client is slower than the endpoint. To save kernel memory, the buffer starts
  * small ("narrow"). It becomes large ("wide") only after the client has proved fast during a long transfer.
+ *
+ * <p>On a long line, even the wide buffer would limit throughput, so the size is left to the kernel. The kernel also
+ * starts small and follows the reader's speed, but unlike a fixed size, it can exceed {@code net.core.rmem_max}.
  */
 public final class ReceiveWindow extends ChannelInboundHandlerAdapter {
     /**
@@ -41,6 +45,9 @@ public final class ReceiveWindow extends ChannelInboundHandlerAdapter {
 
     private static final long DISTANT_MICROS = 1_000;
 
+    /** The round-trip time from which the kernel sizes the buffer. */
+    private static final long LONG_LINE_MICROS = 10_000;
+
     /** How long a client may stall a transfer before the client is considered slow. */
     private static final long MAX_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
@@ -64,6 +71,7 @@ public final class ReceiveWindow extends ChannelInboundHandlerAdapter {
     private boolean paused;
     private long pausedNanos;
     private boolean wide;
+    private boolean longLine;
 
     private ReceiveWindow(Loop loop) {
         this.loop = loop;
@@ -108,6 +116,19 @@ public final class ReceiveWindow extends ChannelInboundHandlerAdapter {
                 widen(client);
             }
         }
+    }
+
+    /** Fixes the size of the receive buffer for the client of a TCP session, unless it is on a long line. */
+    public static void limitSession(Channel client) {
+        if (!isOnLongLine(client)) {
+            widen(client);
+        }
+    }
+
+    private static boolean isOnLongLine(Channel socket) {
+        return socket.remoteAddress() instanceof InetSocketAddress peer
+                && !peer.getAddress().isLoopbackAddress()
+                && KernelSocket.roundTripMicros(socket) >= LONG_LINE_MICROS;
     }
 
     public boolean isWide() {
@@ -155,12 +176,12 @@ public final class ReceiveWindow extends ChannelInboundHandlerAdapter {
      *
      * <p>Shrinking has a price: the endpoint may still use the large TCP window advertised earlier, overflow the small
      * buffer and have to retransmit. If the round trip to the endpoint is short, opening a new connection is cheaper
-     * than that, so the buffer is left unchanged.
+     * than that, so the buffer is left unchanged. A buffer that the kernel sizes cannot be shrunk either.
      *
      * @return whether the buffer is now small
      */
     public boolean narrow(Channel socket) {
-        if (isDistant(socket)) {
+        if (!longLine && isDistant(socket)) {
             wide = false;
             resize(socket, NARROW_BYTES);
         }
@@ -174,7 +195,14 @@ public final class ReceiveWindow extends ChannelInboundHandlerAdapter {
      */
     @Override
     public void channelActive(ChannelHandlerContext ctx) {
-        Channel socket = ctx.channel();
+        longLine = isOnLongLine(ctx.channel());
+        if (!longLine) {
+            shrink(ctx.channel());
+        }
+        ctx.fireChannelActive();
+    }
+
+    private static void shrink(Channel socket) {
         try {
             // In the TCP handshake, the kernel told the endpoint that it may send half of the socket's buffer size. Do
             // not shrink the buffer below that amount. The size passed to resize() is halved once more, because the
@@ -184,7 +212,6 @@ public final class ReceiveWindow extends ChannelInboundHandlerAdapter {
         } catch (ChannelException e) {
             log.debug("could not read the size of a receive buffer: {}", e.getMessage());
         }
-        ctx.fireChannelActive();
     }
 
     @Override
@@ -212,9 +239,11 @@ public final class ReceiveWindow extends ChannelInboundHandlerAdapter {
         paused = false;
         // Enlarge the buffer once the client has received enough data without falling behind. Do not count readBytes
         // yet, because those bytes have not reached the client.
-        if (keptUpBytes >= NEAR_PROOF_BYTES || (keptUpBytes >= DISTANT_PROOF_BYTES && isDistant(socket))) {
+        if (keptUpBytes >= NEAR_PROOF_BYTES || (keptUpBytes >= DISTANT_PROOF_BYTES && !longLine && isDistant(socket))) {
             wide = true;
-            widen(socket);
+if (!longLine) {
+widen(socket);
+}
         }
         keptUpBytes += readBytes;
     }

@@ -42,9 +42,6 @@ public final class WindowEstimator {
     /** The window as a multiple of the bandwidth-delay product. */
     private static final double GAIN = 2;
 
-    /** The multiple while throughput is still rising, when the measurement lags one doubling behind. */
-    private static final double RISING_GAIN = 4;
-
     /** The multiple during a probe. */
     private static final double PROBE_GAIN = 0.8;
 
@@ -87,7 +84,7 @@ public final class WindowEstimator {
 
     private void restart() {
         windowBytes = initialBytes;
-        targetBytes = (int) (RISING_GAIN * initialBytes);
+        targetBytes = clamp(GAIN * GAIN * initialBytes);
         roundCreditBytes = -1;
         roundTripNanos = MAX_ROUND_TRIP_NANOS;
         bytesPerNano = 0;
@@ -155,7 +152,9 @@ public final class WindowEstimator {
         slowRounds = !probed && rate * SIGNIFICANT < bytesPerNano ? slowRounds + 1 : 0;
         bytesPerNano = Math.max(bytesPerNano, rate);
         double product = bytesPerNano * roundTripNanos;
-        targetBytes = clamp((rising ? RISING_GAIN : GAIN) * product);
+        // While throughput is rising, the measurement lags behind the window, so keep doubling the window.
+        targetBytes = clamp(GAIN * (rising ? Math.max(product, windowBytes) : product));
+if (Boolean.getBoolean("wt")) System.out.printf("WT %x i%d B%d T%d rtt%d w%d t%d wait%d %s%n", hashCode() & 255, initialBytes>>10, roundBytes>>10, nanos/1000000, roundTripNanos/1000000, windowBytes>>10, targetBytes>>10, waitingBytes>>10, probed ? "P" : "");
         if (ageRounds >= MAX_AGE_ROUNDS || slowRounds >= MAX_SLOW_ROUNDS) {
             // If this round has confirmed the round-trip time, only the bandwidth is out of date.
             probeBytes = ageRounds == 0 ? 0 : clamp(PROBE_GAIN * Math.min(product, (double) roundBytes));

@@ -76,6 +76,7 @@ final class TunnelWindowTest {
         line.run(200, 100, 1);
 
         channel.advanceTimeBy(WindowEstimator.PAUSE_NANOS, TimeUnit.NANOSECONDS);
+        channel.runScheduledPendingTasks();
         int recalled = sentCredit(TunnelWriter.RECALL_CREDIT);
         receiveCredit(TunnelWriter.RETURN_CREDIT, recalled);
 
