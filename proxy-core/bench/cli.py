@@ -18,6 +18,7 @@ import cpu
 import endurance
 import growth
 import idle
+import line
 import machine
 import memory
 import results
@@ -37,6 +38,7 @@ _PART_SECONDS = 900
 
 # Commands that print one table for all jars. A function with the parameter `others` also gets the other proxies.
 _TABLES = {
+    "line": ("uploads and tunnels on an emulated long line; needs root", line.table),
     "tunnel": ("what a tunnel carries, compared to a direct way with TLS", tunnel.table),
     "idle": ("CPU time and traffic of idle processes; needs root", idle.table),
     "growth": ("what one change costs, with 100 and with 10,000 applications; needs root", growth.table),

@@ -34,6 +34,7 @@ import process
 import tools
 from failure import Failure
 from process import Process
+from report import markdown
 from scenarios import HOST
 
 _MBIT = 200
@@ -228,8 +229,7 @@ class _Setup:
         self._directory = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="scrimp-line-")))
         self._certificate = certificate.make(self._directory)
         (self._directory / "body").write_bytes(_body())
-        source = Path(__file__).with_suffix(".c")
-        subprocess.run([tools.path_of("cc"), "-O2", "-o", self._directory / "line", source], check=True)
+        tools.compile_c("line.c", self._directory / "line")
         _serve_application(stack)
         self.waits: list[Callable[[], None]] = []
 
@@ -342,14 +342,14 @@ def table(java: str, jars: dict[str, Path], say: Callable[[str], None], others: 
             return ""
         return f"{100 * rate / plain:.0f} % ({rate:.0f})" if rate and plain else "failed"
 
-    rows = [["", "", *(condition.title for condition in CONDITIONS)], ["---"] * (2 + len(CONDITIONS))]
+    rows = []
     for title in dict.fromkeys(title for rates in results for title, _ in rates):
         for contestant, rates in zip(contestants, results):
             cells = [cell(rates.get((title, condition)), condition) for condition in CONDITIONS]
             if any(cells):
                 rows.append([title, contestant.name, *cells])
     control = Path("/proc/sys/net/ipv4/tcp_congestion_control").read_text().strip()
-    return "\n".join(f"| {' | '.join(row)} |" for row in rows) + (
+    return markdown(["", "", *(condition.title for condition in CONDITIONS)], rows) + (
         f"\n\nShare of plain TCP (and Mbit/s) on a {_MBIT} Mbit/s line with {control}. Each figure is one transfer of"
         f" {_BYTES // 10**6} MB, timed from its first byte for at most {_CUT_SECONDS} s. A tunnel can exceed 100 % because"
         f" its connections are already warm. The {_PAUSED_DOWNLOADS} paused downloads use the tunnel if there is one."

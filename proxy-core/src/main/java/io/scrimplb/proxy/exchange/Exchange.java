@@ -1,6 +1,5 @@
 package io.scrimplb.proxy.exchange;
 
-import io.scrimplb.proxy.transport.ClientAddresses;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
@@ -26,6 +25,7 @@ import io.scrimplb.proxy.routing.ProxyContext;
 import io.scrimplb.proxy.routing.Snapshot;
 import io.scrimplb.proxy.spec.EndpointProtocol;
 import io.scrimplb.proxy.telemetry.ErrorCause;
+import io.scrimplb.proxy.transport.ClientAddresses;
 import io.scrimplb.proxy.transport.Footprint;
 import io.scrimplb.proxy.transport.Loop;
 import io.scrimplb.proxy.transport.MemoryBudget.Area;

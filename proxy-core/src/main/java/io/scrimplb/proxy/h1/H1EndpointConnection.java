@@ -2,7 +2,6 @@ package io.scrimplb.proxy.h1;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import io.scrimplb.proxy.transport.WindowLender;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
@@ -29,6 +28,7 @@ import io.scrimplb.proxy.transport.LingeringClose;
 import io.scrimplb.proxy.transport.ReceiveWindow;
 import io.scrimplb.proxy.transport.SplicedBody;
 import io.scrimplb.proxy.transport.UnreadInput;
+import io.scrimplb.proxy.transport.WindowLender;
 import io.scrimplb.proxy.upstream.ConnectionPools;
 import io.scrimplb.proxy.upstream.PendingConnection;
 import java.io.IOException;

@@ -172,14 +172,14 @@ final class H2ClientStream extends MultiplexedStream implements H2Stream {
 
     @Override
     protected void writeHead(ResponseHead head, @Nullable HeaderEdits edits, boolean last) {
-successful = head.status < 300;
-beforeResponsePart(last);
+        successful = head.status < 300;
+        beforeResponsePart(last);
         output.fields(resources.responseEncoder().head(head, edits), last);
     }
 
     @Override
     public void responseBody(ByteBuf part, boolean last) {
-beforeResponsePart(last);
+        beforeResponsePart(last);
         output.data(part, last);
     }
 

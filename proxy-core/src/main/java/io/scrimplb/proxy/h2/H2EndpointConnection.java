@@ -1,6 +1,5 @@
 package io.scrimplb.proxy.h2;
 
-import io.scrimplb.proxy.transport.WindowEstimator;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
@@ -19,6 +18,7 @@ import io.scrimplb.proxy.transport.Dialer;
 import io.scrimplb.proxy.transport.HeldInput;
 import io.scrimplb.proxy.transport.LingeringClose;
 import io.scrimplb.proxy.transport.TcpKeepAlive;
+import io.scrimplb.proxy.transport.WindowEstimator;
 import io.scrimplb.proxy.upstream.ConnectionPools;
 import java.io.IOException;
 import java.time.Duration;

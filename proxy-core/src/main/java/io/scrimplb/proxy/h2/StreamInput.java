@@ -1,11 +1,5 @@
 package io.scrimplb.proxy.h2;
 
-import java.util.List;
-import io.netty.handler.codec.http2.DefaultHttp2LocalFlowController;
-import java.util.Objects;
-import io.scrimplb.proxy.transport.KernelSocket;
-import io.scrimplb.proxy.transport.ByteQueue;
-import io.scrimplb.proxy.transport.WindowEstimator;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.handler.codec.http2.Http2Exception;
@@ -14,7 +8,12 @@ import io.scrimplb.proxy.exchange.Exchange;
 import io.scrimplb.proxy.http.HeaderLines;
 import io.scrimplb.proxy.http.MalformedBodyException;
 import io.scrimplb.proxy.http.TrailerFields;
+import io.scrimplb.proxy.transport.ByteQueue;
+import io.scrimplb.proxy.transport.KernelSocket;
+import io.scrimplb.proxy.transport.WindowEstimator;
 import io.scrimplb.proxy.workaround.ClientDistance;
+import java.util.List;
+import java.util.Objects;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -64,7 +63,7 @@ final class StreamInput {
      * @param clientKey the client whose share of memory the window uses
      */
     StreamInput(H2Connection<?> connection, Http2Stream stream, boolean client, long clientKey) {
-this.clientKey = clientKey;
+        this.clientKey = clientKey;
         this.connection = connection;
         this.stream = stream;
         this.client = client;
@@ -107,9 +106,13 @@ this.clientKey = clientKey;
             if (receivedBytes < initialWindowBytes() / 8 || remainingBytes() <= initialWindowBytes()) {
                 return;
             }
-            estimator = new WindowEstimator(connection.h2().loop().memory().budget().lender(), clientKey, initialWindowBytes());
+            estimator = new WindowEstimator(
+                    connection.h2().loop().memory().budget().lender(), clientKey, initialWindowBytes());
             window = estimator;
-            distance = client ? new ClientDistance(1_000 * KernelSocket.roundTripMicros(connection.context().channel())) : null;
+            distance = client
+                    ? new ClientDistance(1_000
+                            * KernelSocket.roundTripMicros(connection.context().channel()))
+                    : null;
         }
         long now = connection.now();
         int credit = connection.codec().receiving().windowSize(stream);
@@ -295,7 +298,10 @@ this.clientKey = clientKey;
      */
     void admitRest() {
         H2Codec codec = connection.codec();
-        if (ended || expected == HeaderLines.NO_LENGTH || codec.closed() || !stream.state().remoteSideOpen()) {
+        if (ended
+                || expected == HeaderLines.NO_LENGTH
+                || codec.closed()
+                || !stream.state().remoteSideOpen()) {
             return;
         }
         try {
@@ -321,7 +327,7 @@ this.clientKey = clientKey;
         WindowEstimator present = window;
         if (present != null) {
             present.close();
-applyWindow(present);
+            applyWindow(present);
         }
     }
 
@@ -333,7 +339,7 @@ applyWindow(present);
         closeWindow();
         int size = size();
         if (held != null && size > 0) {
-held.release();
+            held.release();
             free(size);
         }
     }

@@ -1,6 +1,5 @@
 package io.scrimplb.proxy.tcp;
 
-import io.scrimplb.proxy.transport.ReceiveWindow;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
@@ -27,6 +26,7 @@ import io.scrimplb.proxy.transport.EventLoops;
 import io.scrimplb.proxy.transport.Footprint;
 import io.scrimplb.proxy.transport.Loop;
 import io.scrimplb.proxy.transport.ProxyHeader;
+import io.scrimplb.proxy.transport.ReceiveWindow;
 import io.scrimplb.proxy.transport.RequestPacer;
 import io.scrimplb.proxy.transport.SweepableHandler;
 import io.scrimplb.proxy.upstream.Attempt;

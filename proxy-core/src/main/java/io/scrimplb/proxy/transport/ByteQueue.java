@@ -37,8 +37,8 @@ public final class ByteQueue {
                 buffers.add(next);
             }
             others.buffers.remove();
-others.size -= length;
-size += length;
+            others.size -= length;
+            size += length;
         }
     }
 
@@ -87,7 +87,9 @@ size += length;
 
     /** Returns the allocated memory. Only the first and the last buffer can have unused space. */
     public int capacity() {
-        return isEmpty() ? 0 : size + buffers.getFirst().readerIndex() + buffers.getLast().writableBytes();
+        return isEmpty()
+                ? 0
+                : size + buffers.getFirst().readerIndex() + buffers.getLast().writableBytes();
     }
 
     public boolean isEmpty() {
@@ -97,6 +99,6 @@ size += length;
     public void release() {
         buffers.forEach(ByteBuf::release);
         buffers.clear();
-size = 0;
+        size = 0;
     }
 }

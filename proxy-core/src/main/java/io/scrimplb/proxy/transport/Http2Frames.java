@@ -16,7 +16,9 @@ public final class Http2Frames {
 
     /** Writes the header of a frame, and returns {@code out} so that the caller can append {@code length} bytes of payload. */
     public static ByteBuf begin(ByteBuf out, int length, byte type, int flags, int streamId) {
-        return out.writeInt(length << Byte.SIZE | Byte.toUnsignedInt(type)).writeByte(flags).writeInt(streamId);
+        return out.writeInt(length << Byte.SIZE | Byte.toUnsignedInt(type))
+                .writeByte(flags)
+                .writeInt(streamId);
     }
 
     /** Writes a field section. If it cannot be encoded, {@code out} is left unchanged. */

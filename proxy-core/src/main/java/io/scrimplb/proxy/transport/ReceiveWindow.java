@@ -1,6 +1,5 @@
 package io.scrimplb.proxy.transport;
 
-import java.net.InetSocketAddress;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelException;
@@ -8,6 +7,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelOption;
 import io.netty.util.AttributeKey;
+import java.net.InetSocketAddress;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -241,9 +241,9 @@ public final class ReceiveWindow extends ChannelInboundHandlerAdapter {
         // yet, because those bytes have not reached the client.
         if (keptUpBytes >= NEAR_PROOF_BYTES || (keptUpBytes >= DISTANT_PROOF_BYTES && !longLine && isDistant(socket))) {
             wide = true;
-if (!longLine) {
-widen(socket);
-}
+            if (!longLine) {
+                widen(socket);
+            }
         }
         keptUpBytes += readBytes;
     }

@@ -8,8 +8,8 @@ import java.util.concurrent.TimeUnit;
  *
  * <p>Bandwidth and delay are measured in <em>rounds</em>. A round ends when the sender exceeds the credit that it had
  * when the round began. It cannot do so before a window update has reached it, so a round lasts at least one round
- * trip. No PING is involved: a peer cannot enlarge its window by answering late, but only by delivering data that the
- * reader consumes.
+ * trip. No PING is involved: a peer that answers late lowers its measured bandwidth by as much as it raises its
+ * delay, and its window grows only by the amount of data that the reader has consumed.
  *
  * <p>The shortest round is taken as the round-trip time. When that value is old, or throughput falls, it is measured
  * again. A generous window lengthens the rounds, so the window is reduced for this one round, the <em>probe</em>. BBR
@@ -36,11 +36,17 @@ public final class WindowEstimator {
     /** The round-trip time also expires after this many consecutive rounds with significantly lower throughput. */
     private static final int MAX_SLOW_ROUNDS = 2;
 
+    /** Throughput counts as rising until this many consecutive rounds have brought no significant increase. */
+    private static final int MAX_FLAT_ROUNDS = 3;
+
     /** Measurements that differ by less than this factor are considered equal. */
     private static final double SIGNIFICANT = 1.3;
 
     /** The window as a multiple of the bandwidth-delay product. */
     private static final double GAIN = 2;
+
+    /** The multiple while throughput is rising, when the measurement lags behind the window. */
+    private static final double RISING_GAIN = 5;
 
     /** The multiple during a probe. */
     private static final double PROBE_GAIN = 0.8;
@@ -70,6 +76,7 @@ public final class WindowEstimator {
 
     private int ageRounds;
     private int slowRounds;
+    private int flatRounds;
 
     /** The reduced window during a probe, or 0 at other times. */
     private int probeBytes;
@@ -84,7 +91,7 @@ public final class WindowEstimator {
 
     private void restart() {
         windowBytes = initialBytes;
-        targetBytes = clamp(GAIN * GAIN * initialBytes);
+        targetBytes = clamp(RISING_GAIN * initialBytes);
         roundCreditBytes = -1;
         roundTripNanos = MAX_ROUND_TRIP_NANOS;
         bytesPerNano = 0;
@@ -98,7 +105,7 @@ public final class WindowEstimator {
 
     /** Returns the smallest amount of credit for which a window update should be sent. */
     public int updateBytes() {
-        return Math.min(bytes() / 2, Math.max(MIN_UPDATE_BYTES, bytes() / UPDATES_PER_WINDOW));
+        return Math.min(bytes() / 4, Math.max(MIN_UPDATE_BYTES, bytes() / UPDATES_PER_WINDOW));
     }
 
     /** Returns the size of the loan, which also covers data left over from a time when the window was larger. */
@@ -145,16 +152,14 @@ public final class WindowEstimator {
     private void endRound(long nanos) {
         double rate = (double) roundBytes / nanos;
         boolean probed = probeBytes > 0;
-        boolean rising = rate > SIGNIFICANT * bytesPerNano;
+        flatRounds = rate > SIGNIFICANT * bytesPerNano ? 0 : Math.min(MAX_FLAT_ROUNDS, flatRounds + 1);
         probeBytes = 0;
         roundTripNanos = Math.min(nanos, probed ? MAX_ROUND_TRIP_NANOS : roundTripNanos);
         ageRounds = nanos > SIGNIFICANT * roundTripNanos ? ageRounds + 1 : 0;
         slowRounds = !probed && rate * SIGNIFICANT < bytesPerNano ? slowRounds + 1 : 0;
         bytesPerNano = Math.max(bytesPerNano, rate);
         double product = bytesPerNano * roundTripNanos;
-        // While throughput is rising, the measurement lags behind the window, so keep doubling the window.
-        targetBytes = clamp(GAIN * (rising ? Math.max(product, windowBytes) : product));
-if (Boolean.getBoolean("wt")) System.out.printf("WT %x i%d B%d T%d rtt%d w%d t%d wait%d %s%n", hashCode() & 255, initialBytes>>10, roundBytes>>10, nanos/1000000, roundTripNanos/1000000, windowBytes>>10, targetBytes>>10, waitingBytes>>10, probed ? "P" : "");
+        targetBytes = clamp((flatRounds < MAX_FLAT_ROUNDS ? RISING_GAIN : GAIN) * product);
         if (ageRounds >= MAX_AGE_ROUNDS || slowRounds >= MAX_SLOW_ROUNDS) {
             // If this round has confirmed the round-trip time, only the bandwidth is out of date.
             probeBytes = ageRounds == 0 ? 0 : clamp(PROBE_GAIN * Math.min(product, (double) roundBytes));

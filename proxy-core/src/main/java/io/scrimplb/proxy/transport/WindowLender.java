@@ -1,6 +1,5 @@
 package io.scrimplb.proxy.transport;
 
-import io.netty.channel.Channel;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.LongSupplier;

@@ -124,7 +124,10 @@ final class AgentConnection extends TunnelConnection {
                 .orElse(null);
         Destination to = target == null ? Destination.NONE : destinations.apply(target);
         // UDP flows have their own shares; see AgentFlows.
-if (target != null && !target.udp() && to instanceof Destination.Sockets sockets && !sockets.addresses().isEmpty()) {
+        if (target != null
+                && !target.udp()
+                && to instanceof Destination.Sockets sockets
+                && !sockets.addresses().isEmpty()) {
             stream.application = sockets.addresses().get(0);
         }
         if (streams().size() > MAX_STREAMS || full.test(stream)) {

@@ -1,7 +1,7 @@
 package io.scrimplb.proxy.tunnel;
 
-import io.scrimplb.proxy.transport.ByteQueue;
 import io.netty.buffer.ByteBuf;
+import io.scrimplb.proxy.transport.ByteQueue;
 import io.scrimplb.proxy.transport.Loop;
 import io.scrimplb.proxy.transport.Sweepable;
 import org.jspecify.annotations.Nullable;

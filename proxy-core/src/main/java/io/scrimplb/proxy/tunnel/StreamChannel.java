@@ -1,9 +1,5 @@
 package io.scrimplb.proxy.tunnel;
 
-import io.netty.channel.Channel;
-import io.scrimplb.proxy.transport.ClientAddresses;
-import io.scrimplb.proxy.transport.WindowLender;
-import io.scrimplb.proxy.transport.ByteQueue;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.AbstractChannel;
 import io.netty.channel.ChannelConfig;
@@ -15,11 +11,13 @@ import io.netty.channel.ConnectTimeoutException;
 import io.netty.channel.EventLoop;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.channel.socket.DuplexChannel;
+import io.scrimplb.proxy.transport.ByteQueue;
 import io.scrimplb.proxy.transport.Dialer;
 import io.scrimplb.proxy.transport.Loop;
 import io.scrimplb.proxy.transport.MemoryLedger;
 import io.scrimplb.proxy.transport.TunnelException;
 import io.scrimplb.proxy.transport.UnreadInput;
+import io.scrimplb.proxy.transport.WindowLender;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;

@@ -1,8 +1,5 @@
 package io.scrimplb.proxy.tunnel;
 
-import java.net.SocketAddress;
-import java.util.Collection;
-import java.util.Objects;
 import io.netty.channel.Channel;
 import io.scrimplb.proxy.transport.EventLoops;
 import io.scrimplb.proxy.transport.Footprint;
@@ -11,11 +8,14 @@ import io.scrimplb.proxy.transport.MemoryBudget;
 import io.scrimplb.proxy.transport.SocketApi;
 import io.scrimplb.proxy.transport.Sweepable;
 import java.net.InetSocketAddress;
+import java.net.SocketAddress;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -171,7 +171,10 @@ public final class TunnelAgent implements AutoCloseable {
                 .filter(connection -> Objects.equals(peer, connection.channel.remoteAddress()))
                 .toList();
         return exceedsShare(added, connections, maxStreams)
-                || exceedsShare(added, sameTunnel, (long) Math.max(TunnelConnection.SLOTS, sameTunnel.size()) * TunnelConnection.MAX_STREAMS);
+                || exceedsShare(
+                        added,
+                        sameTunnel,
+                        (long) Math.max(TunnelConnection.SLOTS, sameTunnel.size()) * TunnelConnection.MAX_STREAMS);
     }
 
     private static boolean exceedsShare(WireStream added, Collection<AgentConnection> among, long limit) {

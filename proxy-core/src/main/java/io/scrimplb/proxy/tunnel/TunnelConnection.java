@@ -1,12 +1,12 @@
 package io.scrimplb.proxy.tunnel;
 
-import io.netty.handler.codec.http2.Http2Flags;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Exception;
+import io.netty.handler.codec.http2.Http2Flags;
 import io.netty.handler.codec.http2.Http2FrameAdapter;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2Settings;
@@ -383,7 +383,8 @@ abstract class TunnelConnection {
         }
 
         @Override
-        public void onUnknownFrame(ChannelHandlerContext ctx, byte type, int streamId, Http2Flags flags, ByteBuf payload) {
+        public void onUnknownFrame(
+                ChannelHandlerContext ctx, byte type, int streamId, Http2Flags flags, ByteBuf payload) {
             WireStream stream = streams.get(streamId);
             int bytes = payload.readableBytes() == Integer.BYTES ? payload.readInt() : 0;
             if (stream == null || bytes <= 0) {

@@ -1,11 +1,11 @@
 package io.scrimplb.proxy.tunnel;
 
-import io.scrimplb.proxy.transport.WindowEstimator;
-import io.scrimplb.proxy.transport.ByteQueue;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.EventLoop;
 import io.netty.handler.codec.http2.Http2Error;
+import io.scrimplb.proxy.transport.ByteQueue;
 import io.scrimplb.proxy.transport.Dialer;
+import io.scrimplb.proxy.transport.WindowEstimator;
 import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -1,12 +1,11 @@
 package io.scrimplb.proxy.tunnel;
 
-import java.net.InetSocketAddress;
-import io.scrimplb.proxy.transport.WindowEstimator;
 import io.netty.buffer.ByteBuf;
 import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Exception;
-import io.scrimplb.proxy.spec.LocalEndpoint;
 import io.scrimplb.proxy.transport.TunnelException;
+import io.scrimplb.proxy.transport.WindowEstimator;
+import java.net.InetSocketAddress;
 import java.util.ArrayDeque;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -33,10 +33,10 @@ class EarlyAnswerTest {
     final ProxyFixture proxy = new ProxyFixture();
 
     private void start(TlsEngine engine) {
-start(engine, 413);
-}
+        start(engine, 413);
+    }
 
-private void start(TlsEngine engine, int status) {
+    private void start(TlsEngine engine, int status) {
         HttpEndpoint endpoint = proxy.with(HttpEndpoint.start(exchange -> {
             exchange.send(status, "too much");
             exchange.closeAfterwards();
@@ -115,7 +115,10 @@ private void start(TlsEngine engine, int status) {
         start(TlsEngine.AUTO, 200);
         Path upload = Files.write(directory.resolve("upload"), new byte[UPLOAD_BYTES]);
         ProcessBuilder curl = new ProcessBuilder("curl", "-sSk", "--http2", "-XGET", "--data-binary", "@" + upload);
-        curl.command().addAll(List.of("-m" + PATIENCE.toSeconds(), "https://127.0.0.1:" + proxy.web().getPort()));
+        curl.command()
+                .addAll(List.of(
+                        "-m" + PATIENCE.toSeconds(),
+                        "https://127.0.0.1:" + proxy.web().getPort()));
 
         assertThat(curl.redirectErrorStream(true).start().getInputStream()).hasContent("too much");
     }

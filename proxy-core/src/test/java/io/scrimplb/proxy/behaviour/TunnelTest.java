@@ -6,8 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import org.junit.jupiter.params.provider.ValueSource;
-import org.junit.jupiter.params.ParameterizedTest;
 import io.scrimplb.proxy.ProxyEngine;
 import io.scrimplb.proxy.ProxyOptions;
 import io.scrimplb.proxy.partners.AcceptingSocket;
@@ -48,6 +46,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Endpoints behind a tunnel. {@link TunnelSuitesTest} has the protocols. */
 final class TunnelTest {
@@ -316,7 +316,7 @@ final class TunnelTest {
     }
 
     @ParameterizedTest
-@ValueSource(booleans = {true, false})
+    @ValueSource(booleans = {true, false})
     void aFloodedApplicationLeavesStreamsToOtherApplications(boolean unixSocket) throws Exception {
         HttpEndpoint flooded = proxy.with(HttpEndpoint.named("flooded"));
         HttpEndpoint other = proxy.with(HttpEndpoint.named("other"));
@@ -324,7 +324,8 @@ final class TunnelTest {
         tunnel.startBackend(10, tunnel.port())
                 .loops()
                 .dialer()
-                .addLocalEndpoints(address -> unixSocket && address.equals(flooded.address()) ? local : Optional.empty());
+                .addLocalEndpoints(
+                        address -> unixSocket && address.equals(flooded.address()) ? local : Optional.empty());
         tunnel.awaitOpen();
         proxy.swap(SpecBuilder.bare()
                 .upstream("a", tunnel.announce(flooded.address()))

@@ -7,13 +7,13 @@ public final class DetachedLoop {
     private DetachedLoop() {}
 
     public static Loop make() {
-return make(new MemoryBudget(1));
-}
+        return make(new MemoryBudget(1));
+    }
 
-/** Creates a loop whose connections may buffer the given number of bytes. */
-public static Loop withBuffers(long bytes) {
-return make(new MemoryBudget(1, 1L << 30, bytes, 1L << 30));
-}
+    /** Creates a loop whose connections may buffer the given number of bytes. */
+    public static Loop withBuffers(long bytes) {
+        return make(new MemoryBudget(1, 1L << 30, bytes, 1L << 30));
+    }
 
     static Loop make(MemoryBudget budget) {
         return new Loop(0, new DefaultEventLoop(thread -> {}), new KernelPipes(0), budget);

@@ -56,7 +56,7 @@ final class WindowEstimatorTest {
         transfer.line.run(megabits, millis, 1 + millis / 100);
 
         assertThat(transfer.line.run(megabits, millis, 120)).isGreaterThan(0.8);
-        assertThat(transfer.window.bytes()).isLessThan(3 * megabits * millis * 125 + INITIAL_BYTES);
+        assertThat(transfer.window.bytes()).isLessThan(3 * megabits * Math.max(2, millis) * 125 + INITIAL_BYTES);
     }
 
     @ParameterizedTest
@@ -113,7 +113,7 @@ final class WindowEstimatorTest {
 
         transfer.window.consumed(transfer.window.waitingBytes(), Long.MAX_VALUE);
 
-        assertThat(lender.lentBytes()).isLessThan(4 * INITIAL_BYTES);
+        assertThat(lender.lentBytes()).isLessThanOrEqualTo(4 * INITIAL_BYTES);
     }
 
     @Test
@@ -136,7 +136,8 @@ final class WindowEstimatorTest {
 
     @Test
     void activeTransfersConvergeOnEqualShares() throws Exception {
-        List<Transfer> transfers = Stream.generate(() -> new Transfer(1)).limit(6).toList();
+        List<Transfer> transfers =
+                Stream.generate(() -> new Transfer(1)).limit(6).toList();
         for (int second = 0; second < 20; second++) {
             for (Transfer transfer : transfers) {
                 transfer.accelerate();

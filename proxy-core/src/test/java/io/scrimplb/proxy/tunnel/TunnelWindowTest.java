@@ -43,13 +43,15 @@ final class TunnelWindowTest {
     private int receive(int bytes, long nowNanos) {
         channel.advanceTimeBy(nowNanos - clockNanos, TimeUnit.NANOSECONDS);
         clockNanos = nowNanos;
-        channel.writeInbound(Http2Frames.begin(Unpooled.buffer(), bytes, Http2FrameTypes.DATA, 0, 1).writeZero(bytes));
+        channel.writeInbound(Http2Frames.begin(Unpooled.buffer(), bytes, Http2FrameTypes.DATA, 0, 1)
+                .writeZero(bytes));
         stream.read(bytes, 0);
         return sentCredit(Http2FrameTypes.WINDOW_UPDATE);
     }
 
     private void receiveCredit(byte type, int bytes) {
-        channel.writeInbound(Http2Frames.begin(Unpooled.buffer(), Integer.BYTES, type, 0, 1).writeInt(bytes));
+        channel.writeInbound(
+                Http2Frames.begin(Unpooled.buffer(), Integer.BYTES, type, 0, 1).writeInt(bytes));
     }
 
     /** Returns the sum of the amounts in the frames of one type that were sent since the last call. */
