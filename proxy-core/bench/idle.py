@@ -70,7 +70,7 @@ class _Network:
         self.java, self.jar, self._stack = java, jar, stack
         self.directory = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="scrimp-idle-")))
         self.file = self.directory / "scrimp.json"
-        self.file.write_text(json.dumps({"load-balancer-config": {"limits": {"memory": "128m"}}, **(settings or {})}))
+        self.file.write_text(json.dumps({"load-balancer-config": {}, **(settings or {})}))
         self.options = {role: peers.packaged_options(java, jar, role, self.file) for role in ("lb", "backend")}
         self.hosts: dict[int, Process] = {}
         self.applications: dict[int, Process] = {}
