@@ -10,6 +10,7 @@ import tempfile
 import threading
 import time
 from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
 
@@ -90,7 +91,7 @@ def _peaks(sample: Callable[[], tuple[float, ...]]) -> Iterator[list[float]]:
     done, peaks = threading.Event(), list(sample())
 
     def watch() -> None:
-        while not done.wait(0.3):
+        while not done.wait(0.5):
             peaks[:] = map(max, peaks, sample())
 
     watcher = threading.Thread(target=watch)
@@ -105,7 +106,8 @@ def _peaks(sample: Callable[[], tuple[float, ...]]) -> Iterator[list[float]]:
 def _hold(stack: ExitStack, port: int, path: str, count: int) -> None:
     """Clients by TLS that send one request and never read. The load balancer may close those that it has no room for."""
     context = ssl._create_unverified_context()
-    for i in range(count):
+
+    def connect(i: int) -> None:
         with suppress(OSError):
             plain = stack.enter_context(socket.socket())
             plain.settimeout(10)
@@ -115,6 +117,9 @@ def _hold(stack: ExitStack, port: int, path: str, count: int) -> None:
             plain.connect(("127.0.0.1", port))
             client = stack.enter_context(context.wrap_socket(plain, server_hostname=HOST))
             client.sendall(f"GET {path} HTTP/1.1\r\nHost: {HOST}\r\n\r\n".encode())
+
+    with ThreadPoolExecutor(16) as threads:
+        list(threads.map(connect, range(count)))
 
 
 def _measure(stack: ExitStack, stage: Stage, jar: Scrimp) -> dict[str, str]:
