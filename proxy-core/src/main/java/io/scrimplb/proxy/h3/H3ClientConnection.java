@@ -167,14 +167,14 @@ final class H3ClientConnection extends SweepableHandler
             Http3Port port,
             H2Resources resources,
             QuicChannel channel,
-            AmplificationLimit amplification,
+            ProvedAddresses addresses,
             Runnable proved) {
         this.port = port;
         this.resources = resources;
         this.loop = resources.loop();
         this.channel = channel;
         this.peer = ClientPeer.of(channel, new TlsSession("TLSv1.3", QuicContexts.HTTP_3, null));
-        this.addresses = new ProvedAddresses(amplification, channel);
+        this.addresses = addresses;
         this.proved = proved;
         this.progress = new QuicProgress(loop.now());
         this.idleSinceNanos = loop.now();

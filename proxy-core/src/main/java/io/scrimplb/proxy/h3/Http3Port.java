@@ -22,6 +22,7 @@ import java.security.SecureRandom;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
+import java.util.function.LongSupplier;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
@@ -68,7 +69,7 @@ public final class Http3Port implements DatagramService {
     private final QuicContexts tls;
     private final HandoverRelay relay;
     private final int tag;
-    private final long memoryCeiling = NativeMemoryGuard.ceilingOfProcess();
+    private final LongSupplier memoryCeiling = NativeMemoryGuard.ceilingOfProcess();
     private final AtomicInteger passing = new AtomicInteger();
 
     /**
@@ -156,7 +157,7 @@ public final class Http3Port implements DatagramService {
         return tag;
     }
 
-    long memoryCeiling() {
+    LongSupplier memoryCeiling() {
         return memoryCeiling;
     }
 

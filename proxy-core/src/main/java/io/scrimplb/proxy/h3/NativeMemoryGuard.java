@@ -6,6 +6,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.ToLongFunction;
+import java.lang.management.ManagementFactory;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
@@ -14,25 +16,34 @@ import java.util.function.Supplier;
  * out-of-order stream fragment, and a one-byte fragment costs more than a hundred bytes.
  *
  * <p>The library's memory cannot be measured directly, so the guard watches the resident memory of the whole process.
- * Anything beyond what the JVM itself may use is attributed to quiche. The guard then closes the connections with the
- * most data that has been received but not yet read by the proxy. Runs on one event loop.
+ * A process also grows for other reasons, so connections are closed only if all of the following are true:
+ *
+ * <ul>
+ *   <li>The process has grown beyond what the JVM accounts for.
+ *   <li>It grew while datagrams arrived, and no faster than those datagrams can explain.
+ *   <li>The connections have enough unread data to be the cause.
+ * </ul>
+ *
+ * <p>Runs on one event loop.
  */
 final class NativeMemoryGuard {
     /** The worst-case ratio of bytes allocated by quiche to bytes received. */
     static final int AMPLIFICATION = 32;
 
-    /**
-     * When connections are closed to free memory, those with at most this much unread data are spared. If memory keeps
-     * growing anyway, the threshold drops to {@code HANDSHAKE_BYTES}.
-     */
-    static final int HARMLESS_BYTES = 16 * 1024;
+    /** Growth above the ceiling that is tolerated. The compiler and other native libraries also need some memory. */
+    static final int SLACK_BYTES = 8 << 20;
 
     /**
-     * How far the process's memory may exceed the limit computed at startup before the guard gets stricter. Within this
-     * margin, it spares connections with up to {@code HARMLESS_BYTES} of unread data. Beyond it, they may be closed
-     * too, because many small amounts add up.
+     * Growth above the ceiling at which ordinary protocol overhead is no longer excused, because a client could hide
+     * fragments in that allowance.
      */
-    static final int SLACK_BYTES = 8 << 20;
+    static final int EMERGENCY_BYTES = 24 << 20;
+
+    /**
+     * Frame headers, acknowledgements and duplicates are never read by a stream. They normally amount to less than
+     * 1/{@code OVERHEAD_PART} of the data that a connection has transferred.
+     */
+    private static final int OVERHEAD_PART = 16;
 
     /**
      * The amount of unread data that is always tolerated on a connection, even when memory is very low. It is slightly
@@ -48,6 +59,9 @@ final class NativeMemoryGuard {
         /** Returns the bytes received on the connection minus the bytes that its streams have read. */
         long unexplainedBytes();
 
+        /** Returns the body bytes that the connection has transferred in both directions. */
+        long progressMark();
+
         /** Closes the connection immediately. */
         void evict();
     }
@@ -61,24 +75,37 @@ final class NativeMemoryGuard {
     private static final int PAGE_BYTES = 4_096;
 
     private final LongSupplier resident;
-    private final long firstCeiling;
-    private long ceiling;
+    private final LongSupplier ceiling;
     private int sinceLook;
 
-    /** @param resident supplies the process's current resident memory in bytes */
-    NativeMemoryGuard(LongSupplier resident, long ceiling) {
+    /** The largest excess over the ceiling. The C library reuses freed memory, so only a new peak counts as growth. */
+    private long peakBytes;
+
+    /** The part of the excess that quiche may have caused. */
+    private long attributedBytes;
+
+    /**
+     * @param resident supplies the process's current resident memory in bytes
+     * @param ceiling supplies the resident memory that the process may currently have without quiche
+     */
+    NativeMemoryGuard(LongSupplier resident, LongSupplier ceiling) {
         this.resident = resident;
-        this.firstCeiling = ceiling;
         this.ceiling = ceiling;
     }
 
     /**
      * Estimates the most resident memory that this process could use, not counting the quiche library. The estimate
-     * assumes that the heap and direct buffers grow to their limits.
+     * assumes that the heap and direct buffers grow to their limits. It rises as the JVM loads and compiles code.
      */
-    static long ceilingOfProcess() {
+    static LongSupplier ceilingOfProcess() {
         Runtime jvm = Runtime.getRuntime();
-        return residentBytes() + jvm.maxMemory() - (jvm.totalMemory() - jvm.freeMemory()) + MemoryBudget.DIRECT_BYTES;
+        long freeHeap = jvm.maxMemory() - (jvm.totalMemory() - jvm.freeMemory());
+        long withoutCode = residentBytes() + freeHeap + MemoryBudget.DIRECT_BYTES - codeBytes();
+        return () -> withoutCode + codeBytes();
+    }
+
+    private static long codeBytes() {
+        return ManagementFactory.getMemoryMXBean().getNonHeapMemoryUsage().getCommitted();
     }
 
     /**
@@ -100,25 +127,45 @@ final class NativeMemoryGuard {
         if (sinceLook < INTERVAL_BYTES) {
             return;
         }
+        long explainable = (long) sinceLook * AMPLIFICATION;
         sinceLook = 0;
-        long excess = resident.getAsLong() - ceiling;
-        if (excess <= 0) {
+        long excess = Math.max(0, resident.getAsLong() - ceiling.getAsLong());
+        if (excess <= attributedBytes) {
+            attributedBytes = excess;
+            peakBytes = excess;
+        }
+        if (excess <= peakBytes) {
             return;
         }
-        // The C library keeps freed memory, so resident memory will not drop after we close connections. Raise the
-        // limit to the current usage. Otherwise every later check would close more connections.
-        ceiling += excess;
-        int harmless = ceiling - firstCeiling > SLACK_BYTES ? HANDSHAKE_BYTES : HARMLESS_BYTES;
+        attributedBytes += Math.min(excess - peakBytes, explainable);
+        peakBytes = excess;
+        if (attributedBytes > SLACK_BYTES) {
+            evict(connections.get(), NativeMemoryGuard::unusualBytes, SLACK_BYTES);
+        }
+        if (attributedBytes > EMERGENCY_BYTES) {
+            evict(connections.get(), Suspect::unexplainedBytes, EMERGENCY_BYTES);
+        }
+    }
+
+    private static long unusualBytes(Suspect connection) {
+        return connection.unexplainedBytes() - connection.progressMark() / OVERHEAD_PART;
+    }
+
+    /** Closes the connections with the most evidence, unless all together cannot hold {@code toleratedBytes}. */
+    private void evict(List<? extends Suspect> connections, ToLongFunction<Suspect> evidence, long toleratedBytes) {
         record Ranked(Suspect connection, long bytes) {}
-        List<Ranked> ranked = connections.get().stream()
-                .map(connection -> new Ranked(connection, connection.unexplainedBytes()))
-                .filter(one -> one.bytes > harmless)
+        List<Ranked> ranked = connections.stream()
+                .map(connection -> new Ranked(connection, evidence.applyAsLong(connection)))
+                .filter(suspect -> suspect.bytes > HANDSHAKE_BYTES)
                 .sorted(Comparator.comparingLong(Ranked::bytes).reversed())
                 .toList();
-        // Close connections, starting with the biggest memory user. Credit each with only half of its estimated memory,
-        // so that we free up to twice the excess. That leaves room for growth before the next check.
-        for (int i = 0; i < ranked.size() && excess > 0; i++) {
-            excess -= ranked.get(i).bytes * AMPLIFICATION / 2;
+        if (ranked.stream().mapToLong(Ranked::bytes).sum() * AMPLIFICATION < toleratedBytes) {
+            return;
+        }
+        // Assume half of the worst-case amplification, so that enough memory is freed.
+        long wanted = attributedBytes;
+        for (int i = 0; i < ranked.size() && wanted > 0; i++) {
+            wanted -= ranked.get(i).bytes * AMPLIFICATION / 2;
             ranked.get(i).connection.evict();
         }
     }

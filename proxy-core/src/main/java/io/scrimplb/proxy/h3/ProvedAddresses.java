@@ -20,13 +20,18 @@ final class ProvedAddresses {
      */
     private static final long ANSWERED = 2;
 
+    private static final long FAILED = -1;
+
     private final AmplificationLimit limit;
     private final QuicChannel connection;
+    private final Runnable validatingPort;
     private final Set<InetAddress> proved = new HashSet<>(2);
     private final Runnable check = this::check;
     private @Nullable InetAddress watched;
 
-    ProvedAddresses(AmplificationLimit limit, QuicChannel connection) {
+    /** @param validatingPort called after each datagram from a validated address while quiche validates a new port */
+    ProvedAddresses(AmplificationLimit limit, QuicChannel connection, Runnable validatingPort) {
+        this.validatingPort = validatingPort;
         this.limit = limit;
         this.connection = connection;
     }
@@ -42,7 +47,7 @@ final class ProvedAddresses {
      * quiche has validated it.
      */
     void seen(InetAddress address) {
-        if (connection.isOpen() && !proved.contains(address)) {
+        if (connection.isOpen()) {
             unwatch();
             watched = address;
             limit.watch(address, check);
@@ -51,12 +56,21 @@ final class ProvedAddresses {
 
     private void check() {
         QuicConnectionStats stats = connection.collectStats().getNow();
+        boolean validating = false;
         for (int i = 0; stats != null && i < stats.pathsCount(); i++) {
             QuicConnectionPathStats path = connection.collectPathStats(i).getNow();
-            if (path != null
-                    && path.validationState() >= ANSWERED
-                    && path.peerAddress().getAddress().equals(watched)) {
-                add(path.peerAddress().getAddress());
+            if (path != null && path.peerAddress().getAddress().equals(watched)) {
+                if (path.validationState() >= ANSWERED) {
+                    add(path.peerAddress().getAddress());
+                } else {
+                    validating |= path.validationState() != FAILED;
+                }
+            }
+        }
+        if (proved.contains(watched)) {
+            if (validating) {
+                validatingPort.run();
+            } else {
                 unwatch();
             }
         }

@@ -73,6 +73,9 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
     /** The QUIC idle timeout, which also applies during a request. A client may negotiate a shorter timeout. */
     private static final long SILENCE_SECONDS = 60;
 
+    /** Three times this size covers the data that one acknowledgement releases; see {@link #creditNewPort}. */
+    private static final int NEW_PORT_FILLER_BYTES = 16 * 1024;
+
     private static final int UNIDIRECTIONAL_STREAMS = 8;
     private static final int UNIDIRECTIONAL_WINDOW_BYTES = 8 * 1024;
 
@@ -114,6 +117,7 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
     // State of the datagram that the codec is currently reading.
     private @Nullable DatagramPacket reading;
     private boolean withoutToken;
+    private boolean validatingPort;
 
     QuicSocket(Http3Port port, H2Resources resources, DatagramSockets.Socket socket) {
         this.port = port;
@@ -235,6 +239,8 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
         long written = output.written();
         reading = packet;
         withoutToken = false;
+        validatingPort = false;
+        int start = datagram.readerIndex();
         try {
             ctx.fireChannelRead(packet.retain());
         } finally {
@@ -246,6 +252,9 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
             drop(initial ? DropReason.MALFORMED : DropReason.NO_CONNECTION);
         } else {
             amplification.check(packet.sender().getAddress());
+            if (validatingPort && !ofHandshake) {
+                creditNewPort(ctx, packet, start);
+            }
             guard.received(size, this::connections);
             handshakeBytes += ofHandshake && datagram.readableBytes() < size ? size : 0;
             if (handshakeBytes >= NativeMemoryGuard.INTERVAL_BYTES) {
@@ -253,6 +262,22 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
                 connections().forEach(H3ClientConnection::limitHandshake);
             }
         }
+    }
+
+    /**
+     * Lets quiche send more to a new port of a validated address. Chromium changes its port when packets are late.
+     *
+     * <p>Until the client answers a challenge, quiche sends only three times what it has received from that port. During
+     * a download, it spends this allowance on tiny packets. If the challenge is then lost or late, nothing is left to
+     * repeat it, and the connection fails. A datagram that cannot be decrypted raises the allowance and has no other
+     * effect.
+     *
+     * @param start the index at which the packet's short header begins
+     */
+    private static void creditNewPort(ChannelHandlerContext ctx, DatagramPacket packet, int start) {
+        ByteBuf filler = ctx.alloc().directBuffer(NEW_PORT_FILLER_BYTES);
+        filler.writeBytes(packet.content(), start, 1 + ConnectionIds.LENGTH).writeZero(filler.writableBytes());
+        ctx.fireChannelRead(packet.replace(filler));
     }
 
     private List<H3ClientConnection> connections() {
@@ -354,7 +379,8 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
         }
         ClientAddresses.store(connection, new ProxyHeader(first.sender(), first.recipient(), false));
         if (hasRoom(loop) && port.admission().enter(connection, loop) && port.retain()) {
-            connection.pipeline().addLast(new H3ClientConnection(port, resources, connection, amplification, proved));
+            var addresses = new ProvedAddresses(amplification, connection, () -> validatingPort = true);
+connection.pipeline().addLast(new H3ClientConnection(port, resources, connection, addresses, proved));
         } else {
             proved.run();
             drop(DropReason.LIMIT);

@@ -61,6 +61,9 @@ public final class MemoryBudget {
      */
     private static final int CLIENTS_OF_SHARED_PEER = 4;
 
+    /** The system property that lowers the limit for kernel buffers to what a container has left for them. */
+    public static final String SOCKET_BYTES_PROPERTY = "scrimp.socket-bytes";
+
     /** The JVM's limit for direct memory. */
     public static final long DIRECT_BYTES = PlatformDependent.maxDirectMemory();
 
@@ -110,7 +113,7 @@ public final class MemoryBudget {
                 loops,
                 usableHeap(Runtime.getRuntime().maxMemory()),
                 DIRECT_BYTES / 8 * 5,
-                (Runtime.getRuntime().maxMemory() + DIRECT_BYTES) / 2 * 3);
+                Math.min((Runtime.getRuntime().maxMemory() + DIRECT_BYTES) / 2 * 3, Long.getLong(SOCKET_BYTES_PROPERTY, Long.MAX_VALUE)));
     }
 
     MemoryBudget(int loops, long heapBytes, long bufferBytes, long kernelBytes) {

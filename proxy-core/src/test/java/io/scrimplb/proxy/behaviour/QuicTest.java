@@ -46,6 +46,8 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Arrays;
+import org.junit.jupiter.params.provider.CsvSource;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -210,6 +212,23 @@ final class QuicTest {
         assertThat(upload.end().text()).isEqualTo(BodyBytes.digest(2, LARGE));
         assertThat(BodyBytes.digest(client.get(HOST, "/large").body())).isEqualTo(BodyBytes.digest(1, LARGE));
         assertThat(client.get(HOST, "/").text()).isEqualTo("127.0.0.1 NONE");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, false", "96, true"})
+    void anUploadInTinyFramesCompletes(int frameBytes, boolean declaresLength) throws Exception {
+        proxy.start(spec());
+        int size = 5_000 * frameBytes;
+        byte[] body = BodyBytes.of(2, size);
+        QuicPeer.Call upload = declaresLength
+                ? client().open("POST", HOST, "/digest", "content-length", "" + size)
+                : client().open("POST", HOST, "/digest");
+
+        for (int at = 0; at < size; at += frameBytes) {
+            upload.send(Arrays.copyOfRange(body, at, at + frameBytes));
+        }
+
+        assertThat(upload.end().text()).isEqualTo(BodyBytes.digest(body));
     }
 
     @Test
@@ -459,6 +478,24 @@ final class QuicTest {
 
         assertThat(lasting.end().text()).isEqualTo(BodyBytes.digest(new byte[12_000]));
         assertThat(client.goAways()).as("before quiche runs out of paths").isNotEmpty();
+    }
+
+    /** Chromium changes its port when packets are late. The first packet to the new port carries the challenge. */
+    @Test
+    void aDownloadSurvivesAChangeOfPortWhoseChallengeIsLost() throws Exception {
+        proxy.start(spec());
+        DatagramPath path = path();
+        QuicPeer client = client(path.address());
+        client.get(HOST, "/").body();
+        AtomicInteger answers = new AtomicInteger();
+        DatagramSocket moved = path.sender("127.0.0.1", () -> answers.incrementAndGet() > 1);
+        QuicPeer.Call download = client.get(HOST, "/large");
+        download.head();
+
+        path.route(number -> moved);
+
+        assertThat(BodyBytes.digest(download.body())).isEqualTo(BodyBytes.digest(1, LARGE));
+        assertThat(answers).as("few packets are small").hasValueLessThan(LARGE / 500);
     }
 
     @Test

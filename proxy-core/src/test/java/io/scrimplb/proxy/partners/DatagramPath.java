@@ -47,10 +47,15 @@ public final class DatagramPath implements AutoCloseable {
      * @param hears false for one that the client has forged, so that it gets no answers
      */
     public DatagramSocket sender(String host, boolean hears) throws IOException {
+        return sender(host, () -> hears);
+    }
+
+    /** @param hears decides for each answer to the new address whether it arrives */
+    public DatagramSocket sender(String host, BooleanSupplier hears) throws IOException {
         DatagramSocket socket = new DatagramSocket(0, InetAddress.getByName(host));
         senders.add(socket);
         follow(socket, packet -> {
-            if (hears && !losesAnswer.getAsBoolean()) {
+            if (hears.getAsBoolean() && !losesAnswer.getAsBoolean()) {
                 if (answers.size() < 8) {
                     answers.add(Arrays.copyOf(packet.getData(), packet.getLength()));
                 }

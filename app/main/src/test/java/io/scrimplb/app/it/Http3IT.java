@@ -187,6 +187,23 @@ class Http3IT {
         aBannedClientGetsNothing(balancer);
     }
 
+    @Test
+    @Tag(Part.PROGRAMS)
+    void uploadsCompleteAfterTheProcessHasGrown() throws Exception {
+        Path ballast = directory.resolve("ballast");
+        Site.Balancer balancer = start(
+                own -> {}, Rig.smallJvmWith("-XX:MaxDirectMemorySize=24m", Ballast.option(ballast)));
+        ResidentMemory memory = rig.closing(new ResidentMemory(balancer.process().pid()));
+        long grownKiB = memory.nowKiB() + Ballast.BYTES / 1024 * 9 / 10;
+        Files.createFile(ballast);
+        Waiting.until("the process has grown", () -> memory.nowKiB() > grownKiB);
+        byte[] body = new byte[10 << 20];
+        Path upload = Files.write(directory.resolve("upload"), body);
+
+        assertThat(request("/upload", "--quiet", "--http-method=POST", "--data=" + upload).text())
+                .isEqualTo(Http3Application.digest(body));
+    }
+
     private void aClientKeepsItsConnectionAtAnotherPort(String... how) throws Exception {
         // It sends its request only after the change.
         Gtlsclient client = request(

@@ -22,8 +22,9 @@ import java.util.OptionalLong;
  * @param youngBytes the size of the young generation, or 0 for a fifth of the heap. All of it becomes resident, even
  *     under light load
  * @param optimizing whether the JVM may use its optimizing compiler
+ * @param socketBytes what a container has left for the kernel's socket buffers, or 0 outside a container
  */
-public record MemoryPlan(long heapBytes, long bufferBytes, long youngBytes, boolean optimizing) {
+public record MemoryPlan(long heapBytes, long bufferBytes, long youngBytes, boolean optimizing, long socketBytes) {
     private static final long MB = 1L << 20;
 
     /** The upper bound on the default memory limit outside a container. */
@@ -75,6 +76,12 @@ public record MemoryPlan(long heapBytes, long bufferBytes, long youngBytes, bool
             "-XX:MaxNodeLimit=25000",
             "-XX:NodeLimitFudgeFactor=1000");
 
+    /** The minimum for buffers outside the small mode. It holds the windows of a few fast transfers on long lines. */
+    private static final long LONG_LINE_BUFFER_BYTES = 40 * MB;
+
+    /** Socket buffers always get this much of a container, because the kernel can drop cached files to make room. */
+    private static final long LEAST_SOCKET_BYTES = 32 * MB;
+
     /** Resident memory of the native QUIC library and the HTTP/3 classes. */
     private static final long HTTP3_BYTES = 8 * MB;
 
@@ -105,9 +112,10 @@ public record MemoryPlan(long heapBytes, long bufferBytes, long youngBytes, bool
         Baseline needs = Baseline.of(role);
         boolean optimizing = limit >= OPTIMIZING_FROM;
         long rest = Math.max(0, limit - needs.fixed() - (optimizing ? OPTIMIZING_BYTES : 0));
-        long buffers = wholeMegabytes(Math.max(needs.leastBuffers(), rest / 4));
+        long leastBuffers = optimizing ? LONG_LINE_BUFFER_BYTES : needs.leastBuffers();
+        long buffers = wholeMegabytes(Math.max(leastBuffers, rest / 4));
         long heap = wholeMegabytes(Math.max(needs.leastHeap(), rest - buffers));
-        return new MemoryPlan(heap, buffers, needs.young(), optimizing);
+        return new MemoryPlan(heap, buffers, needs.young(), optimizing, 0);
     }
 
     /** Creates a plan based on the memory of the machine or container in which this process runs. */
@@ -124,8 +132,13 @@ public record MemoryPlan(long heapBytes, long bufferBytes, long youngBytes, bool
      * quarters of the group's limit. The rest is left for socket buffers, which the kernel charges to the same group.
      */
     public static MemoryPlan ofContainer(Role role, OptionalLong limitBytes, long containerBytes) {
-        long automatic = role == Role.BACKEND ? 0 : containerBytes / 4 * 3;
-        return of(role, OptionalLong.of(limitBytes.orElse(automatic)), containerBytes);
+        if (role == Role.BACKEND) {
+            return of(role, limitBytes, containerBytes);
+        }
+        long limit = limitBytes.orElse(containerBytes / 4 * 3);
+        MemoryPlan plan = of(role, OptionalLong.of(limit), containerBytes);
+        long sockets = Math.max(LEAST_SOCKET_BYTES, containerBytes - limit);
+        return new MemoryPlan(plan.heapBytes, plan.bufferBytes, plan.youngBytes, plan.optimizing, sockets);
     }
 
     /**
@@ -148,7 +161,7 @@ public record MemoryPlan(long heapBytes, long bufferBytes, long youngBytes, bool
         Baseline needs = Baseline.of(Role.LOAD_BALANCER);
         long buffers = Math.max(needs.leastBuffers(), bufferBytes - HTTP3_BYTES / 4);
         long heap = Math.max(needs.leastHeap(), heapBytes + bufferBytes - HTTP3_BYTES - buffers);
-        return new MemoryPlan(heap, buffers, youngBytes, optimizing);
+        return new MemoryPlan(heap, buffers, youngBytes, optimizing, socketBytes);
     }
 
     /**
@@ -204,6 +217,9 @@ public record MemoryPlan(long heapBytes, long bufferBytes, long youngBytes, bool
         options.addAll(optimizing ? OPTIMIZING : QUICK);
         if (!optimizing && Runtime.version().feature() <= LAST_JAVA_WITH_SWEEPER) {
             options.addAll(SWEEPING);
+        }
+        if (socketBytes > 0) {
+            options.add("-D" + MemoryBudget.SOCKET_BYTES_PROPERTY + "=" + socketBytes);
         }
         if (youngBytes > 0) {
             options.add("-Xmn" + youngBytes / MB + "m");

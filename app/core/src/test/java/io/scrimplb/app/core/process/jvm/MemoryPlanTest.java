@@ -20,14 +20,14 @@ class MemoryPlanTest {
     @CsvSource({
         "104, 24, 8, false",
         "128, 42, 14, false",
-        "192, 78, 26, true",
+        "192, 64, 40, true",
         "256, 126, 42, true",
         "512, 318, 106, true",
         "1024, 702, 234, true"
     })
     void aLimitIsDivided(long limit, long heap, long buffers, boolean optimizing) {
         assertThat(MemoryPlan.of(Role.LOAD_BALANCER, OptionalLong.of(limit * MB), 0))
-                .isEqualTo(new MemoryPlan(heap * MB, buffers * MB, 0, optimizing));
+                .isEqualTo(new MemoryPlan(heap * MB, buffers * MB, 0, optimizing, 0));
     }
 
     @ParameterizedTest
@@ -48,10 +48,11 @@ class MemoryPlanTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"128, 104", "192, 144", "256, 192", "512, 384", "4096, 3072"})
-    void aContainerGivesMostOfItsLimit(long container, long limit) {
-        assertThat(MemoryPlan.ofContainer(Role.LOAD_BALANCER, OptionalLong.empty(), container * MB))
-                .isEqualTo(MemoryPlan.ofContainer(Role.LOAD_BALANCER, OptionalLong.of(limit * MB), container * MB));
+    @CsvSource({"128, 104, 32", "192, 144, 48", "256, 192, 64", "512, 384, 128", "4096, 3072, 1024"})
+    void aContainerGivesMostOfItsLimit(long container, long limit, long sockets) {
+        assertThat(MemoryPlan.ofContainer(Role.LOAD_BALANCER, OptionalLong.empty(), container * MB).options())
+                .containsAll(MemoryPlan.of(Role.LOAD_BALANCER, OptionalLong.of(limit * MB), 0).options())
+                .contains("-Dscrimp.socket-bytes=" + sockets * MB);
     }
 
     @Test
