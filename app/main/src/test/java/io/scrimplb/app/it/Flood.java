@@ -31,7 +31,7 @@ enum Flood {
     final Port port;
 
     /** So many are open at a time. They need more than the budget of a load balancer with 128 MB. */
-    final int connections;
+    private final int connections;
 
     private final String text;
 
@@ -39,6 +39,11 @@ enum Flood {
         this.port = port;
         this.connections = connections;
         this.text = text;
+    }
+
+    /** The shipped settings have up to three times the budget. The largest floods are limited by open files instead. */
+    int connections(MemoryMode mode) {
+        return mode == MemoryMode.SMALL || connections > 2_000 ? connections : 3 * connections;
     }
 
     byte[] bytes() {

@@ -34,6 +34,8 @@ import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -42,9 +44,6 @@ import org.junit.jupiter.api.io.TempDir;
 class Http3IT {
     private static final String HOST = "web.test";
     private static final int REPLACEMENTS = Integer.getInteger("scrimp.replace.rounds", TestSize.of(2, 10));
-    /** Of the 56 MB that 128m leave beside the JVM, an idle process has used 16 for its heap and for HTTP/3. */
-    private static final long GROWTH_KIB = 40 << 10;
-
     private static final TestCertificateAuthority AUTHORITY = TestCertificateAuthority.root("root");
     private static final SSLContext TRUST = Trust.in(AUTHORITY);
 
@@ -391,24 +390,25 @@ class Http3IT {
         assertThat(running.awaitExit()).isZero();
     }
 
-    @Test
+    /** Sizes are in MB. Of what the limit leaves beside the JVM, an idle process has used 16 for its heap and HTTP/3. */
+    @ParameterizedTest
+@CsvSource({"SMALL, 36, 12, 40", "SHIPPED, 58, 38, 88"})
     @Tag(Part.FLOODS)
-    void floodsStayWithinTheMemoryLimitAndClientsByTcpAreServed() throws Exception {
+    void floodsStayWithinTheMemoryLimitAndClientsByTcpAreServed(MemoryMode mode, int heap, int buffers, long growth) throws Exception {
+String size = (mode.bytes >> 20) + "m";
         Path limit = Files.writeString(
-                directory.resolve("limit.yaml"), "load-balancer-config: {http3: true, limits: {memory: 128m}}");
-        List<String> jvm = new ArrayList<>(
-                rig.scrimp("jvm-options", "lb", "-c", limit.toString()).run().stdout());
-        assertThat(jvm).contains("-Xmx36m", "-XX:MaxDirectMemorySize=12m");
-        jvm.addAll(ClassArchive.OPTIONS);
+                directory.resolve("limit.yaml"), "load-balancer-config: {http3: true, limits: {memory: " + size + "}}");
+        List<String> jvm = rig.scrimp("jvm-options", "lb", "-c", limit.toString()).run().stdout();
+        assertThat(jvm).contains("-Xmx" + heap + "m", "-XX:MaxDirectMemorySize=" + buffers + "m");
         ServerSocket stuck = rig.closing(new ServerSocket(0, 4096, InetAddress.getLoopbackAddress()));
         Site.Balancer balancer = start(
                 own -> {
-                    own.putObject("limits").put("memory", "128m");
+                    own.putObject("limits").put("memory", size);
                     // Ends the connections of the flood whose last packet is lost.
                     own.putObject("timeouts").put("client-idle", "30s");
                     route(own, "stuck", "/stuck", stuck.getLocalPort());
                 },
-                jvm.toArray(String[]::new));
+                Rig.operatorsJvm(mode.prepare(rig).withHttp3()));
         ResidentMemory memory =
                 rig.closing(new ResidentMemory(balancer.process().pid()));
         long idleKiB = memory.nowKiB();
@@ -432,7 +432,7 @@ class Http3IT {
         Figures.tell("resident after streams", memory.mostKiB() / 1024 + " MB; by TCP " + honest);
         assertThat(honest.failures()).hasSizeLessThanOrEqualTo((int) honest.answered() / 100);
         // An idle process has more or less of its files resident, so only the growth is steady.
-        assertThat(memory.mostKiB() - idleKiB).isLessThan(GROWTH_KIB);
+        assertThat(memory.mostKiB() - idleKiB).isLessThan(growth << 10);
         assertThat(balancer.process().stderr()).noneMatch(line -> line.contains("OutOf"));
         Waiting.until(
                 "HTTP/3 serves again",

@@ -37,20 +37,22 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Strangers flood a load balancer that has the packaged options for 128 MB. It keeps within its memory and serves another client. Each
+ * Strangers flood a load balancer that has the packaged options of a {@link MemoryMode}. It keeps within its memory and serves another client. Each
  * flood opens its connections once. With {@code -Dscrimp.test.flood-seconds=20} it goes on replacing them.
  */
 @Tag(Part.FLOODS)
 class MemoryBudgetIT {
-    private static final long MEMORY = Long.getLong("scrimp.test.flood-megabytes", 128) << 20;
     private static final long FLOOD_NANOS = TimeUnit.SECONDS.toNanos(Long.getLong("scrimp.test.flood-seconds", 0));
     private static final long PACE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+    private static final String EXHAUSTED = "the memory for connections is exhausted";
     private static final int LEAST_REQUESTS = 20;
 
     /** One address would be stopped by limits.connections-per-client. */
@@ -69,16 +71,41 @@ class MemoryBudgetIT {
     @ParameterizedTest
     @EnumSource
     void anotherClientIsServedDuringAFlood(Flood flood) throws Exception {
+        Site.Balancer balancer = withstand(MemoryMode.SMALL, flood);
+
+        // A flood that drops its connections may be stopped before it fills the memory.
+        if (flood != Flood.RESET_STREAMS && FLOOD_NANOS == 0) {
+            balancer.process().awaitLog(EXHAUSTED);
+        }
+    }
+
+    /** One process takes all floods, so that whatever each flood leaves behind adds up. */
+    @Test
+    @Timeout(value = 10, unit = TimeUnit.MINUTES)
+    void theShippedSettingsWithstandOneFloodAfterAnother() throws Exception {
+        withstand(MemoryMode.SHIPPED, Flood.values()).process().awaitLog(EXHAUSTED);
+    }
+
+    private Site.Balancer withstand(MemoryMode mode, Flood... floods) throws Exception {
         Map<Flood.Port, Integer> ports = Map.of(
                 Flood.Port.HTTP, Ports.listen(), Flood.Port.HTTPS, Ports.listen(), Flood.Port.TCP, Ports.listen());
-        Site.Balancer balancer = start(ports);
+        Site.Balancer balancer = start(mode, ports);
         int web = ports.get(Flood.Port.HTTP);
         Waiting.routed(web, "a", "served");
         rig.closing((AutoCloseable) () -> closeAllBut(0));
+        for (Flood flood : floods) {
+            closeAllBut(0);
+            assertServedDuring(flood, mode, balancer, ports);
+        }
+        return balancer;
+    }
+
+    private void assertServedDuring(Flood flood, MemoryMode mode, Site.Balancer balancer, Map<Flood.Port, Integer> ports) throws Exception {
+        int web = ports.get(Flood.Port.HTTP);
         ResidentMemory resident =
                 rig.closing(new ResidentMemory(balancer.process().pid()));
 
-        FutureTask<Void> flooding = new FutureTask<>(() -> send(flood, ports.get(flood.port)));
+        FutureTask<Void> flooding = new FutureTask<>(() -> send(flood, flood.connections(mode), ports.get(flood.port)));
         new Thread(flooding, "flood").start();
         List<String> failures = new ArrayList<>();
         int requests = 0;
@@ -97,15 +124,12 @@ class MemoryBudgetIT {
                 failures.size() + " of " + requests + " requests failed, the slowest took " + slowestNanos / 1_000_000
                         + " ms, " + resident.mostKiB() / 1024 + " MB resident, "
                         + resident.mostAnonymousKiB() / 1024 + " MB of it anonymous");
-        assertThat(resident.mostAnonymousKiB() * 1024).isLessThan(MEMORY);
+        assertThat(resident.mostAnonymousKiB() * 1024).isLessThan(mode.bytes);
         assertThat(balancer.process().stderr())
                 .noneMatch(line -> line.contains("OutOf") || line.contains("out of memory"));
         assertThat(failures).hasSizeLessThanOrEqualTo(requests / 100);
-        // A flood that drops its connections may be stopped before it fills the memory.
-        if (flood != Flood.RESET_STREAMS && FLOOD_NANOS == 0) {
-            balancer.process().awaitLog("the memory for connections is exhausted");
-        }
-    }
+resident.close();
+}
 
     private static void ask(int port, List<String> failures) {
         try {
@@ -118,15 +142,15 @@ class MemoryBudgetIT {
         }
     }
 
-    private Void send(Flood flood, int port) throws IOException {
+    private Void send(Flood flood, int connections, int port) throws IOException {
         byte[] bytes = flood.bytes();
         long begin = System.nanoTime();
-        for (int i = 0; i < flood.connections || System.nanoTime() - begin < FLOOD_NANOS; i++) {
+        for (int i = 0; i < connections || System.nanoTime() - begin < FLOOD_NANOS; i++) {
             Socket socket = new Socket();
             open.add(socket);
             socket.setSoLinger(true, 0);
             socket.setSoTimeout(PATIENCE_MILLIS);
-            socket.bind(new InetSocketAddress("127.0.0." + (2 + i % ADDRESSES), 0));
+            socket.bind(new InetSocketAddress("127.0.0." + (2 + flood.ordinal() * ADDRESSES + i % ADDRESSES), 0));
             try {
                 socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
                 (flood.port == Flood.Port.HTTPS ? encrypt(socket) : socket)
@@ -135,7 +159,7 @@ class MemoryBudgetIT {
             } catch (IOException evicted) {
                 socket.close();
             }
-            closeAllBut(flood.connections);
+            closeAllBut(connections);
         }
         return null;
     }
@@ -154,7 +178,7 @@ class MemoryBudgetIT {
         }
     }
 
-    private Site.Balancer start(Map<Flood.Port, Integer> ports) throws Exception {
+    private Site.Balancer start(MemoryMode mode, Map<Flood.Port, Integer> ports) throws Exception {
         EventLoopGroup loop = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
         rig.closing((AutoCloseable)
                 () -> loop.shutdownGracefully(0, 1, TimeUnit.SECONDS).sync());
@@ -189,7 +213,7 @@ class MemoryBudgetIT {
                                     .putArray("addresses")
                                     .add("127.0.0.1:" + origin.getPort()));
                         },
-                        Rig.operatorsJvm(Role.LOAD_BALANCER, OptionalLong.of(MEMORY)));
+                        Rig.operatorsJvm(mode.prepare(rig)));
     }
 
     /** Answers GET, and lets everything else wait. It needs no thread for each of thousands of connections. */

@@ -4,6 +4,8 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Optional;
+import java.util.regex.Pattern;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -12,8 +14,12 @@ import java.util.concurrent.atomic.AtomicLong;
 /** Watches what a process keeps in memory, as Linux counts it. */
 final class ResidentMemory implements AutoCloseable {
     private static final long LOOK_MILLIS = 50;
+    private static final int PAGE_KIB = 4;
+    private static final Pattern SOCKET_PAGES = Pattern.compile(" mem (\\d+)");
 
     private final Path status;
+    private final Optional<MemoryGroup> group;
+    private final AtomicLong mostSockets = new AtomicLong();
     private final AtomicLong most = new AtomicLong();
     private final AtomicLong mostAnonymous = new AtomicLong();
     private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor(task -> {
@@ -23,6 +29,11 @@ final class ResidentMemory implements AutoCloseable {
     });
 
     ResidentMemory(long pid) {
+        this(pid, Optional.empty());
+    }
+
+    ResidentMemory(long pid, Optional<MemoryGroup> group) {
+        this.group = group;
         status = Path.of("/proc/" + pid + "/status");
         timer.scheduleAtFixedRate(this::look, 0, LOOK_MILLIS, TimeUnit.MILLISECONDS);
     }
@@ -30,6 +41,26 @@ final class ResidentMemory implements AutoCloseable {
     private void look() {
         most.accumulateAndGet(nowKiB(), Math::max);
         mostAnonymous.accumulateAndGet(kibibytes("RssAnon:"), Math::max);
+        mostSockets.accumulateAndGet(socketKiB(), Math::max);
+    }
+
+    /** Without a control group, the kernel only reports the sum for the whole machine. */
+    private long socketKiB() {
+        try {
+            return group.isPresent()
+                    ? group.get().socketBytes() / 1024
+                    : SOCKET_PAGES.matcher(Files.readString(Path.of("/proc/net/sockstat"))).results()
+                            .mapToLong(pages -> Long.parseLong(pages.group(1)) * PAGE_KIB).sum();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** Describes the highest values so far. It also works after the process has ended. */
+    String peaks() {
+        return "%d MB resident (%d MB anonymous), %d MB in the sockets of the %s"
+                .formatted(most.get() / 1024, mostAnonymous.get() / 1024, mostSockets.get() / 1024,
+                        group.isPresent() ? "control group" : "machine");
     }
 
     long nowKiB() {

@@ -20,6 +20,7 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -49,6 +50,8 @@ final class Rig implements AfterEachCallback {
     private final Deque<AutoCloseable> started = new ArrayDeque<>();
     private final List<Scrimp> processes = new ArrayList<>();
     private @Nullable Path state;
+    private boolean measuresNext;
+    private Optional<MemoryGroup> nextGroup = Optional.empty();
 
     /** One command line of the product, not started yet. */
     final class Launch {
@@ -131,8 +134,23 @@ final class Rig implements AfterEachCallback {
      * @param memory limit for the whole process, bytes
      */
     static String[] operatorsJvm(Role role, OptionalLong memory) {
-        return Stream.concat(MemoryPlan.of(role, memory, 0).options().stream(), ClassArchive.OPTIONS.stream())
+        return operatorsJvm(MemoryPlan.of(role, memory, 0));
+    }
+
+    static String[] operatorsJvm(MemoryPlan plan) {
+        return Stream.concat(plan.options().stream(), ClassArchive.OPTIONS.stream())
                 .toArray(String[]::new);
+    }
+
+    /**
+     * Starts the next process in a memory control group, and reports its peak memory after the test.
+     *
+     * @return false if no group is available, in which case the memory is only reported
+     */
+    boolean confineNext(long bytes) throws IOException {
+        measuresNext = true;
+        nextGroup = MemoryGroup.create(bytes).map(this::closing);
+        return nextGroup.isPresent();
     }
 
     Launch scrimp(String... arguments) {
@@ -218,6 +236,7 @@ final class Rig implements AfterEachCallback {
     private Scrimp launch(String name, List<String> command, Path directory, Map<String, String> environment)
             throws IOException {
         List<String> whole = new ArrayList<>(DEFAULT_SIGNALS);
+        nextGroup.ifPresent(group -> whole.addAll(group.command()));
         whole.addAll(command);
         ProcessBuilder builder = new ProcessBuilder(whole).directory(directory.toFile());
         // A developer's environment must not configure what is tested.
@@ -234,6 +253,12 @@ final class Rig implements AfterEachCallback {
         builder.environment().putAll(environment);
         Scrimp process = closing(new Scrimp(name, builder.start()));
         processes.add(process);
+        if (measuresNext) {
+            ResidentMemory memory = closing(new ResidentMemory(process.pid(), nextGroup));
+            closing(() -> Figures.tell("peak memory", memory.peaks()));
+            measuresNext = false;
+            nextGroup = Optional.empty();
+        }
         return process;
     }
 

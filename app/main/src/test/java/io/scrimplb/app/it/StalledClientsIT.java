@@ -34,13 +34,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Many clients that read nothing, and a load balancer with as little memory as the container image gives it. */
+/** Many clients that read nothing, and a load balancer with little memory. */
 @Tag(Part.FLOODS)
 class StalledClientsIT {
-    private static final long MEMORY = 128L << 20;
 
     /** Twice as many as used up all buffers. */
     private static final int MANY = 500;
@@ -71,9 +72,10 @@ class StalledClientsIT {
     private final List<Socket> stalled = new ArrayList<>();
     private int port;
 
-    @Test
-    void aPoliteClientIsServedWhileManyReadNothing() throws Exception {
-        Site.Balancer balancer = balancer();
+    @ParameterizedTest
+@EnumSource
+    void aPoliteClientIsServedWhileManyReadNothing(MemoryMode mode) throws Exception {
+        Site.Balancer balancer = balancer(mode);
         for (int i = 0; i < MANY; i++) {
             stall();
             if (i % 10 == 0) {
@@ -89,7 +91,7 @@ class StalledClientsIT {
         if (!Epoll.isAvailable()) {
             Prerequisite.missing("this test needs epoll");
         }
-        Site.Balancer balancer = balancer();
+        Site.Balancer balancer = balancer(MemoryMode.SMALL);
         EventLoopGroup clients = new MultiThreadIoEventLoopGroup(1, EpollIoHandler.newFactory());
         rig.closing((AutoCloseable)
                 () -> clients.shutdownGracefully(0, 1, TimeUnit.SECONDS).sync());
@@ -124,7 +126,7 @@ class StalledClientsIT {
         return new InetSocketAddress("127.0." + (1 + client / 250) + "." + (1 + client % 250), 0);
     }
 
-    private Site.Balancer balancer() throws IOException {
+    private Site.Balancer balancer(MemoryMode mode) throws IOException {
         TestEndpoint origin = rig.closing(TestEndpoint.of((request, in, out) -> answer(request.target(), out)));
         rig.closing((AutoCloseable) this::closeAll);
         port = Ports.listen();
@@ -140,7 +142,7 @@ class StalledClientsIT {
                                     .putArray("addresses")
                                     .add("127.0.0.1:" + origin.port());
                         },
-                        Rig.operatorsJvm(Role.LOAD_BALANCER, OptionalLong.of(MEMORY)));
+                        Rig.operatorsJvm(mode.prepare(rig)));
     }
 
     private void assertServed(int stalledClients) throws IOException {

@@ -126,7 +126,7 @@ class ZeroWindowIT {
     @ParameterizedTest
     @EnumSource
     void anAttackThatIsRepeatedIsCutDownAtOnce(Attack attack) throws Exception {
-        start(256);
+        start(192);
         ScheduledExecutorService attacker = Executors.newSingleThreadScheduledExecutor();
         rig.closing((AutoCloseable) attacker::shutdownNow);
         Future<?> attacking = attacker.scheduleWithFixedDelay(
@@ -164,7 +164,7 @@ class ZeroWindowIT {
     @ParameterizedTest(name = "by TCP: {0}, after {1} bytes at full speed")
     @CsvSource({"false,0", "true,0", "false,1000000", "true,1000000"})
     void aClientThatKeepsReadingSlowlyStaysBelowItsMaximum(boolean raw, int fastBytes) throws Exception {
-        start(256);
+        start(192);
         ScheduledExecutorService attacker = Executors.newSingleThreadScheduledExecutor();
         rig.closing((AutoCloseable) attacker::shutdownNow);
         Future<?> attacking = attacker.scheduleWithFixedDelay(
@@ -309,6 +309,10 @@ class ZeroWindowIT {
         port = Ports.listen();
         tcpPort = Ports.listen();
         rig.closing((AutoCloseable) this::closeSockets);
+        if (megabytes << 20 == MemoryMode.SHIPPED.bytes) {
+// The options stay those of a machine, so that only the limits of one client stop the attack.
+rig.confineNext(MemoryMode.SHIPPED.bytes);
+}
         new Site(rig, directory)
                 .balancer(
                         config -> {
