@@ -26,6 +26,8 @@ services:
       dockerfile: app/docker/Dockerfile
     entrypoint: [with-secret, scrimp]
     command: [lb]
+    # The load balancer takes three quarters of this limit. With less, it saves memory at the cost of speed.
+    # mem_limit: 256m
     volumes:
       - ./lb.json:/config/scrimp.json:ro
       - data:/data

@@ -54,6 +54,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
@@ -441,11 +442,12 @@ public final class ProxyEngine implements ProxyServer {
      * This method blocks, and does not affect clients, metrics or logs.
      *
      * @param limit the maximum time to spend sending requests
+     * @param stop ends the warm-up early when it returns true; it is called on another thread
      * @return the number of requests that received a response
      * @throws IOException if no port can be opened
      */
-    public int warmUp(Duration limit) throws IOException {
-        return RequestWarmUp.run(loops.api(), tls, limit);
+    public int warmUp(Duration limit, BooleanSupplier stop) throws IOException {
+        return RequestWarmUp.run(loops.api(), tls, limit, stop);
     }
 
     /**

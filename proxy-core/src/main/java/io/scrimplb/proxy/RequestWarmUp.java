@@ -38,6 +38,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
 
 /**
  * Sends requests through a temporary proxy so that the JVM loads and compiles the request path before the first clients
@@ -79,13 +80,15 @@ final class RequestWarmUp {
     private final EventLoops loops;
     private final InetSocketAddress proxy;
     private final int requests;
+    private final BooleanSupplier stop;
     private final AtomicInteger answered = new AtomicInteger();
     private final CompletableFuture<Integer> result = new CompletableFuture<>();
 
-    private RequestWarmUp(EventLoops loops, InetSocketAddress proxy, int requests) {
+    private RequestWarmUp(EventLoops loops, InetSocketAddress proxy, int requests, BooleanSupplier stop) {
         this.loops = loops;
         this.proxy = proxy;
         this.requests = requests;
+        this.stop = stop;
     }
 
     private static byte[] ascii(String text) {
@@ -106,10 +109,10 @@ final class RequestWarmUp {
      * @return the number of requests that received a response
      * @throws IOException if no port can be opened
      */
-    static int run(SocketApi api, TlsContextFactory tls, Duration limit) throws IOException {
+    static int run(SocketApi api, TlsContextFactory tls, Duration limit, BooleanSupplier stop) throws IOException {
         EventLoops loops = EventLoops.single(api);
         try {
-            return send(loops, openProxy(loops, tls), REQUESTS, limit);
+            return send(loops, openProxy(loops, tls), REQUESTS, limit, stop);
         } finally {
             // Abort connections through their handlers, which release their buffers.
             Loop loop = loops.loops().get(0);
@@ -143,8 +146,8 @@ final class RequestWarmUp {
      *
      * @return the number of requests that received a response
      */
-    static int send(EventLoops loops, InetSocketAddress proxy, int requests, Duration limit) {
-        RequestWarmUp warmUp = new RequestWarmUp(loops, proxy, requests);
+    static int send(EventLoops loops, InetSocketAddress proxy, int requests, Duration limit, BooleanSupplier stop) {
+        RequestWarmUp warmUp = new RequestWarmUp(loops, proxy, requests, stop);
         for (int i = 0; i < CLIENTS; i++) {
             loops.loops().get(0).executor().execute(warmUp::connect);
         }
@@ -160,7 +163,9 @@ final class RequestWarmUp {
     }
 
     private void connect() {
-        if (!result.isDone()) {
+        if (stop.getAsBoolean()) {
+            end();
+        } else if (!result.isDone()) {
             loops.dialer()
                     .connect(
                             loops.loops().get(0),

@@ -27,6 +27,13 @@ class RequestWarmUpTest {
     }
 
     @Test
+    void itEndsWhenItIsToldToStop() throws Exception {
+        try (ProxyEngine proxy = ProxyEngine.create(ProxyOptions.defaults())) {
+            assertThat(proxy.warmUp(PATIENCE, () -> true)).isZero();
+        }
+    }
+
+    @Test
     void itEndsAtItsLimit() throws Exception {
         try (ServerSocket silent = new ServerSocket(0, 16, InetAddress.getLoopbackAddress())) {
             assertThat(send((InetSocketAddress) silent.getLocalSocketAddress(), Duration.ofMillis(1)))
@@ -69,13 +76,13 @@ class RequestWarmUpTest {
     private static int send(InetSocketAddress to, Duration limit) {
         try (EventLoops loops =
                 EventLoops.single(ProxyOptions.defaults().socketApis().get(0))) {
-            return RequestWarmUp.send(loops, to, RequestWarmUp.REQUESTS, limit);
+            return RequestWarmUp.send(loops, to, RequestWarmUp.REQUESTS, limit, () -> false);
         }
     }
 
     private static int warmUp(ProxyOptions options) throws Exception {
         try (ProxyEngine proxy = ProxyEngine.create(options)) {
-            return proxy.warmUp(PATIENCE);
+            return proxy.warmUp(PATIENCE, () -> false);
         }
     }
 }

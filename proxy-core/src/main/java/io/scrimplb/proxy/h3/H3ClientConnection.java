@@ -164,11 +164,7 @@ final class H3ClientConnection extends SweepableHandler
 
     /** @param proved called when the handshake ends, whether or not it succeeded */
     H3ClientConnection(
-            Http3Port port,
-            H2Resources resources,
-            QuicChannel channel,
-            ProvedAddresses addresses,
-            Runnable proved) {
+            Http3Port port, H2Resources resources, QuicChannel channel, ProvedAddresses addresses, Runnable proved) {
         this.port = port;
         this.resources = resources;
         this.loop = resources.loop();

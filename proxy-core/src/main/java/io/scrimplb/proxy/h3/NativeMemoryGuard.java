@@ -2,14 +2,14 @@ package io.scrimplb.proxy.h3;
 
 import io.scrimplb.proxy.transport.MemoryBudget;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
-import java.util.function.ToLongFunction;
-import java.lang.management.ManagementFactory;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
 
 /**
  * Disconnects clients that make quiche, the QUIC library, use too much native memory. The library buffers every

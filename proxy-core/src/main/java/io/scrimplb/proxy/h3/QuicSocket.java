@@ -380,7 +380,7 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
         ClientAddresses.store(connection, new ProxyHeader(first.sender(), first.recipient(), false));
         if (hasRoom(loop) && port.admission().enter(connection, loop) && port.retain()) {
             var addresses = new ProvedAddresses(amplification, connection, () -> validatingPort = true);
-connection.pipeline().addLast(new H3ClientConnection(port, resources, connection, addresses, proved));
+            connection.pipeline().addLast(new H3ClientConnection(port, resources, connection, addresses, proved));
         } else {
             proved.run();
             drop(DropReason.LIMIT);

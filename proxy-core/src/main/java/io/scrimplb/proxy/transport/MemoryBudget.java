@@ -113,7 +113,9 @@ public final class MemoryBudget {
                 loops,
                 usableHeap(Runtime.getRuntime().maxMemory()),
                 DIRECT_BYTES / 8 * 5,
-                Math.min((Runtime.getRuntime().maxMemory() + DIRECT_BYTES) / 2 * 3, Long.getLong(SOCKET_BYTES_PROPERTY, Long.MAX_VALUE)));
+                Math.min(
+                        (Runtime.getRuntime().maxMemory() + DIRECT_BYTES) / 2 * 3,
+                        Long.getLong(SOCKET_BYTES_PROPERTY, Long.MAX_VALUE)));
     }
 
     MemoryBudget(int loops, long heapBytes, long bufferBytes, long kernelBytes) {

@@ -118,8 +118,8 @@ class NativeMemoryGuardTest {
     void manySmallConnectionsCannotGrowTheMemoryWithoutEnd() {
         var browser = connection(2_000);
         for (int i = 0; i < 50; i++) {
-connection(8_000);
-}
+            connection(8_000);
+        }
 
         growSteadily(NativeMemoryGuard.SLACK_BYTES);
         assertThat(open).hasSize(51);
@@ -130,6 +130,7 @@ connection(8_000);
     @Test
     @EnabledOnOs(OS.LINUX)
     void theMemoryOfThisProcessIsKnown() {
-        assertThat(NativeMemoryGuard.residentBytes()).isBetween(10L << 20, NativeMemoryGuard.ceilingOfProcess().getAsLong());
+        assertThat(NativeMemoryGuard.residentBytes())
+                .isBetween(10L << 20, NativeMemoryGuard.ceilingOfProcess().getAsLong());
     }
 }

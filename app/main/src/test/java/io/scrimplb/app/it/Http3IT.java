@@ -18,7 +18,6 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
@@ -34,11 +33,11 @@ import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** HTTP/3 with the jar and real clients. */
 class Http3IT {
@@ -190,16 +189,18 @@ class Http3IT {
     @Tag(Part.PROGRAMS)
     void uploadsCompleteAfterTheProcessHasGrown() throws Exception {
         Path ballast = directory.resolve("ballast");
-        Site.Balancer balancer = start(
-                own -> {}, Rig.smallJvmWith("-XX:MaxDirectMemorySize=24m", Ballast.option(ballast)));
-        ResidentMemory memory = rig.closing(new ResidentMemory(balancer.process().pid()));
+        Site.Balancer balancer =
+                start(own -> {}, Rig.smallJvmWith("-XX:MaxDirectMemorySize=24m", Ballast.option(ballast)));
+        ResidentMemory memory =
+                rig.closing(new ResidentMemory(balancer.process().pid()));
         long grownKiB = memory.nowKiB() + Ballast.BYTES / 1024 * 9 / 10;
         Files.createFile(ballast);
         Waiting.until("the process has grown", () -> memory.nowKiB() > grownKiB);
         byte[] body = new byte[10 << 20];
         Path upload = Files.write(directory.resolve("upload"), body);
 
-        assertThat(request("/upload", "--quiet", "--http-method=POST", "--data=" + upload).text())
+        assertThat(request("/upload", "--quiet", "--http-method=POST", "--data=" + upload)
+                        .text())
                 .isEqualTo(Http3Application.digest(body));
     }
 
@@ -392,13 +393,15 @@ class Http3IT {
 
     /** Sizes are in MB. Of what the limit leaves beside the JVM, an idle process has used 16 for its heap and HTTP/3. */
     @ParameterizedTest
-@CsvSource({"SMALL, 36, 12, 40", "SHIPPED, 58, 38, 88"})
+    @CsvSource({"SMALL, 36, 12, 40", "SHIPPED, 58, 38, 88"})
     @Tag(Part.FLOODS)
-    void floodsStayWithinTheMemoryLimitAndClientsByTcpAreServed(MemoryMode mode, int heap, int buffers, long growth) throws Exception {
-String size = (mode.bytes >> 20) + "m";
+    void floodsStayWithinTheMemoryLimitAndClientsByTcpAreServed(MemoryMode mode, int heap, int buffers, long growth)
+            throws Exception {
+        String size = (mode.bytes >> 20) + "m";
         Path limit = Files.writeString(
                 directory.resolve("limit.yaml"), "load-balancer-config: {http3: true, limits: {memory: " + size + "}}");
-        List<String> jvm = rig.scrimp("jvm-options", "lb", "-c", limit.toString()).run().stdout();
+        List<String> jvm =
+                rig.scrimp("jvm-options", "lb", "-c", limit.toString()).run().stdout();
         assertThat(jvm).contains("-Xmx" + heap + "m", "-XX:MaxDirectMemorySize=" + buffers + "m");
         ServerSocket stuck = rig.closing(new ServerSocket(0, 4096, InetAddress.getLoopbackAddress()));
         Site.Balancer balancer = start(

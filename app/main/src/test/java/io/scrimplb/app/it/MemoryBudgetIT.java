@@ -17,7 +17,6 @@ import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.scrimplb.app.core.certificates.TestCertificateAuthority;
-import io.scrimplb.membership.Role;
 import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -29,7 +28,6 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalLong;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -100,7 +98,8 @@ class MemoryBudgetIT {
         return balancer;
     }
 
-    private void assertServedDuring(Flood flood, MemoryMode mode, Site.Balancer balancer, Map<Flood.Port, Integer> ports) throws Exception {
+    private void assertServedDuring(
+            Flood flood, MemoryMode mode, Site.Balancer balancer, Map<Flood.Port, Integer> ports) throws Exception {
         int web = ports.get(Flood.Port.HTTP);
         ResidentMemory resident =
                 rig.closing(new ResidentMemory(balancer.process().pid()));
@@ -128,8 +127,8 @@ class MemoryBudgetIT {
         assertThat(balancer.process().stderr())
                 .noneMatch(line -> line.contains("OutOf") || line.contains("out of memory"));
         assertThat(failures).hasSizeLessThanOrEqualTo(requests / 100);
-resident.close();
-}
+        resident.close();
+    }
 
     private static void ask(int port, List<String> failures) {
         try {

@@ -20,7 +20,8 @@ record MemoryGroup(Path directory, boolean legacy) implements AutoCloseable {
             Path own = Path.of("/sys/fs/cgroup", fields[1], fields[2]);
             // In version 2, a group that contains processes cannot limit the memory of its children.
             Path directory = legacy ? own.resolve(name) : own.resolveSibling(name);
-            if ((legacy || Files.exists(own.resolve("memory.max"))) && directory.toFile().mkdir()) {
+            if ((legacy || Files.exists(own.resolve("memory.max")))
+                    && directory.toFile().mkdir()) {
                 MemoryGroup group = new MemoryGroup(directory, legacy);
                 group.limit(bytes);
                 return Optional.of(group);
@@ -43,7 +44,11 @@ record MemoryGroup(Path directory, boolean legacy) implements AutoCloseable {
 
     /** Returns a command that runs its arguments inside this group. */
     List<String> command() {
-        return List.of("sh", "-c", "echo $$ >\"$0\" && exec \"$@\"", directory.resolve("cgroup.procs").toString());
+        return List.of(
+                "sh",
+                "-c",
+                "echo $$ >\"$0\" && exec \"$@\"",
+                directory.resolve("cgroup.procs").toString());
     }
 
     long socketBytes() throws IOException {

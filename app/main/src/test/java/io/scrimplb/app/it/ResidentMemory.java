@@ -5,11 +5,11 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
-import java.util.regex.Pattern;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.regex.Pattern;
 
 /** Watches what a process keeps in memory, as Linux counts it. */
 final class ResidentMemory implements AutoCloseable {
@@ -49,8 +49,11 @@ final class ResidentMemory implements AutoCloseable {
         try {
             return group.isPresent()
                     ? group.get().socketBytes() / 1024
-                    : SOCKET_PAGES.matcher(Files.readString(Path.of("/proc/net/sockstat"))).results()
-                            .mapToLong(pages -> Long.parseLong(pages.group(1)) * PAGE_KIB).sum();
+                    : SOCKET_PAGES
+                            .matcher(Files.readString(Path.of("/proc/net/sockstat")))
+                            .results()
+                            .mapToLong(pages -> Long.parseLong(pages.group(1)) * PAGE_KIB)
+                            .sum();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -59,7 +62,10 @@ final class ResidentMemory implements AutoCloseable {
     /** Describes the highest values so far. It also works after the process has ended. */
     String peaks() {
         return "%d MB resident (%d MB anonymous), %d MB in the sockets of the %s"
-                .formatted(most.get() / 1024, mostAnonymous.get() / 1024, mostSockets.get() / 1024,
+                .formatted(
+                        most.get() / 1024,
+                        mostAnonymous.get() / 1024,
+                        mostSockets.get() / 1024,
                         group.isPresent() ? "control group" : "machine");
     }
 

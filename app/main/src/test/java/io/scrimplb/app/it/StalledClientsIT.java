@@ -17,7 +17,6 @@ import io.netty.channel.epoll.EpollIoHandler;
 import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.unix.IntegerUnixChannelOption;
 import io.netty.util.ReferenceCountUtil;
-import io.scrimplb.membership.Role;
 import io.scrimplb.testing.Part;
 import io.scrimplb.testing.Prerequisite;
 import java.io.IOException;
@@ -29,15 +28,14 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Many clients that read nothing, and a load balancer with little memory. */
 @Tag(Part.FLOODS)
@@ -73,7 +71,7 @@ class StalledClientsIT {
     private int port;
 
     @ParameterizedTest
-@EnumSource
+    @EnumSource
     void aPoliteClientIsServedWhileManyReadNothing(MemoryMode mode) throws Exception {
         Site.Balancer balancer = balancer(mode);
         for (int i = 0; i < MANY; i++) {

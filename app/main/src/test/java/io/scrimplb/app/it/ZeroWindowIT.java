@@ -310,9 +310,9 @@ class ZeroWindowIT {
         tcpPort = Ports.listen();
         rig.closing((AutoCloseable) this::closeSockets);
         if (megabytes << 20 == MemoryMode.SHIPPED.bytes) {
-// The options stay those of a machine, so that only the limits of one client stop the attack.
-rig.confineNext(MemoryMode.SHIPPED.bytes);
-}
+            // The options stay those of a machine, so that only the limits of one client stop the attack.
+            rig.confineNext(MemoryMode.SHIPPED.bytes);
+        }
         new Site(rig, directory)
                 .balancer(
                         config -> {

@@ -20,6 +20,8 @@ import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.proxy.ProxyEngine;
 import io.scrimplb.proxy.spec.CertificateSpec;
+import io.scrimplb.proxy.telemetry.ListenerCounters;
+import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -43,6 +45,8 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 import javax.net.SocketFactory;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLParameters;
+import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509TrustManager;
 import org.slf4j.Logger;
@@ -78,6 +82,10 @@ public final class WarmUp implements AutoCloseable {
     private static final byte[] RESPONSE =
             "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok".getBytes(StandardCharsets.US_ASCII);
 
+    /** The connection preface, an empty SETTINGS frame, and a HEADERS frame for {@code GET https://localhost/}. */
+    private static final String HTTP2_REQUEST =
+            "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + "\0\0\0\4\0\0\0\0\0" + "\0\0\16\1\5\0\0\0\1\202\207\204\1\11localhost";
+
     private static final Logger log = LoggerFactory.getLogger(WarmUp.class);
 
     private final boolean tls;
@@ -93,15 +101,18 @@ public final class WarmUp implements AutoCloseable {
     /**
      * Warms up the request path after the ports are opened and before the load balancer becomes ready. Blocks for at
      * most the time limit plus one garbage collection. Failures are ignored.
+     *
+     * <p>The warm-up ends as soon as a client arrives, because it would take the processor from that client.
      */
     public static void requestPath(ProxyEngine proxy) {
         long limitMillis = Long.getLong(REQUEST_PATH_PROPERTY, REQUEST_PATH_MILLIS);
-        if (limitMillis <= 0) {
+        if (limitMillis <= 0 || hasClients(proxy)) {
             return;
         }
         long begun = System.nanoTime();
         try {
-            int answered = Worker.callOnce("warm-up", () -> proxy.warmUp(Duration.ofMillis(limitMillis)))
+            int answered = Worker.callOnce(
+                            "warm-up", () -> proxy.warmUp(Duration.ofMillis(limitMillis), () -> hasClients(proxy)))
                     .get(limitMillis, TimeUnit.MILLISECONDS);
             log.debug(
                     "warmed up with {} requests in {} ms",
@@ -116,7 +127,18 @@ public final class WarmUp implements AutoCloseable {
         }
         // Run the garbage collector before clients arrive. Otherwise its first runs would delay requests while copying
         // the objects created during startup.
-        System.gc();
+        if (!hasClients(proxy)) {
+            System.gc();
+        }
+    }
+
+    private static boolean hasClients(ProxyEngine proxy) {
+        for (ListenerCounters listener : proxy.traffic().listeners()) {
+            if (listener.connections() > 0 || listener.bytesIn() > 0) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /**
@@ -165,7 +187,8 @@ public final class WarmUp implements AutoCloseable {
                 ask(sockets.createSocket(loopback, port), "/");
             }
             if (whole) {
-                loadBalancer.proxy().warmUp(Duration.ofMillis(100));
+                loadBalancer.proxy().warmUp(Duration.ofMillis(100), () -> false);
+                askByHttp2((SSLSocket) sockets.createSocket(loopback, port));
                 join(loadBalancer, cluster, port);
             }
             loadBalancer.release();
@@ -200,6 +223,23 @@ public final class WarmUp implements AutoCloseable {
             String request = "GET " + path + " HTTP/1.1\r\nHost: " + HOST + "\r\nConnection: close\r\n\r\n";
             server.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
             server.getInputStream().readAllBytes();
+        }
+    }
+
+    private static void askByHttp2(SSLSocket server) throws IOException {
+        try (server) {
+            SSLParameters parameters = server.getSSLParameters();
+            parameters.setApplicationProtocols(new String[] {"h2"});
+            server.setSSLParameters(parameters);
+            server.setSoTimeout(TIMEOUT_MILLIS);
+            server.getOutputStream().write(HTTP2_REQUEST.getBytes(StandardCharsets.ISO_8859_1));
+            DataInputStream frames = new DataInputStream(server.getInputStream());
+            for (int stream = 0; stream == 0; ) {
+                int lengthAndType = frames.readInt();
+                frames.skipNBytes(1);
+                stream = frames.readInt();
+                frames.skipNBytes(lengthAndType >>> Byte.SIZE);
+            }
         }
     }
 

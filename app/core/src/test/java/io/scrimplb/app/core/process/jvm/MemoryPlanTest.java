@@ -50,8 +50,10 @@ class MemoryPlanTest {
     @ParameterizedTest
     @CsvSource({"128, 104, 32", "192, 144, 48", "256, 192, 64", "512, 384, 128", "4096, 3072, 1024"})
     void aContainerGivesMostOfItsLimit(long container, long limit, long sockets) {
-        assertThat(MemoryPlan.ofContainer(Role.LOAD_BALANCER, OptionalLong.empty(), container * MB).options())
-                .containsAll(MemoryPlan.of(Role.LOAD_BALANCER, OptionalLong.of(limit * MB), 0).options())
+        assertThat(MemoryPlan.ofContainer(Role.LOAD_BALANCER, OptionalLong.empty(), container * MB)
+                        .options())
+                .containsAll(MemoryPlan.of(Role.LOAD_BALANCER, OptionalLong.of(limit * MB), 0)
+                        .options())
                 .contains("-Dscrimp.socket-bytes=" + sockets * MB);
     }
 
