@@ -27,8 +27,8 @@ final class ReceiveBuffer extends DefaultMaxMessagesRecvByteBufAllocator {
     private static final int SLOW_READERS = 1024;
 
     /**
-     * Maximum size of one read. It is reduced if the JVM has little direct memory, because up to one read of data may
-     * have to be buffered for each slow client.
+     * Maximum size of one read once buffers start to accumulate. It is reduced if the JVM has little direct memory,
+     * because up to one read of data may have to be buffered for each slow client.
      */
     static final int BYTES = size(MemoryBudget.DIRECT_BYTES);
 
@@ -53,13 +53,24 @@ final class ReceiveBuffer extends DefaultMaxMessagesRecvByteBufAllocator {
         return (int) Math.max(LEAST_BYTES, Math.min(MOST_BYTES, memory / SLOW_READERS));
     }
 
+    /**
+     * Returns the size of the next read. While memory is plentiful, reads have the maximum size, which saves system
+     * calls on large responses.
+     *
+     * @param memory the process's direct memory limit in bytes
+     * @param used the bytes that buffers currently occupy
+     */
+    static int currentSize(long memory, long used) {
+        return used < memory / TightAllocator.LARGE_READS_PART ? MOST_BYTES : size(memory);
+    }
+
     @Override
     @SuppressWarnings("deprecation") // The only way to say what a channel reads into.
     public Handle newHandle() {
         return new SharedHandle();
     }
 
-    /** Sets whether sockets read only a quarter of the buffer at once. */
+    /** Sets whether sockets read only a quarter of {@link #BYTES} at once. */
     void readSmallPieces(boolean on) {
         small = on;
     }
@@ -76,7 +87,8 @@ final class ReceiveBuffer extends DefaultMaxMessagesRecvByteBufAllocator {
     /** Returns an empty buffer to read into. */
     ByteBuf next() {
         ByteBuf present = buffer;
-        if (present != null && present.refCnt() == 1) {
+        int bytes = currentSize(MemoryBudget.DIRECT_BYTES, TightAllocator.unpooledBytes());
+        if (present != null && present.refCnt() == 1 && present.capacity() == bytes) {
             return present.clear().retain();
         }
         if (present != null) {
@@ -84,7 +96,7 @@ final class ReceiveBuffer extends DefaultMaxMessagesRecvByteBufAllocator {
             buffer = null;
             present.release();
         }
-        ByteBuf fresh = memory.directBuffer(BYTES, BYTES);
+        ByteBuf fresh = memory.directBuffer(bytes, bytes);
         buffer = fresh;
         return fresh.retain();
     }

@@ -31,6 +31,9 @@ public final class TightAllocator extends AbstractByteBufAllocator {
 
     private static final int SMALL_READ_BYTES = 12 * 1024;
 
+    /** Large reads are allowed only while unpooled buffers use less than direct memory divided by this number. */
+    static final int LARGE_READS_PART = 8;
+
     private final long pooledBelow;
 
     /** @param pooledBelow the direct memory usage, in bytes, below which the pools are used */
@@ -51,9 +54,8 @@ public final class TightAllocator extends AbstractByteBufAllocator {
     public static int affordableReadBytes() {
         long used = unpooledBytes();
         int least = used < MemoryBudget.DIRECT_BYTES / 4 ? ReceiveBuffer.BYTES : SMALL_READ_BYTES;
-        // Allow large reads only while unpooled buffers use less than 1/8 of direct memory. Give this read a sixth of
-        // the room left below that mark, so that some remains for other reads.
-        long share = (MemoryBudget.DIRECT_BYTES / 8 - used) / 6;
+        // Give this read a sixth of the room that is left for large reads, so that some remains for other reads.
+        long share = (MemoryBudget.DIRECT_BYTES / LARGE_READS_PART - used) / 6;
         return (int) Math.max(least, Math.min(share, LARGE_READ_BYTES));
     }
 

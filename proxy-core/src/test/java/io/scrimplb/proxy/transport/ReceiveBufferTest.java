@@ -40,6 +40,12 @@ final class ReceiveBufferTest {
     }
 
     @Test
+    void readsAreLargeUntilBuffersOccupyAnEighthOfTheMemory() {
+        assertThat(ReceiveBuffer.currentSize(16 << 20, 1 << 20)).isEqualTo(64 * 1024);
+        assertThat(ReceiveBuffer.currentSize(16 << 20, 2 << 20)).isEqualTo(16 * 1024);
+    }
+
+    @Test
     void aReadFindsABufferOnceThereIsMemoryAgain() {
         Memory memory = new Memory();
         ReceiveBuffer receiving = new ReceiveBuffer(memory);
