@@ -22,6 +22,7 @@ import line
 import machine
 import memory
 import results
+import startup
 import syscalls
 import tools
 import tunnel
@@ -41,6 +42,7 @@ _TABLES = {
     "line": ("uploads and tunnels on an emulated long line; needs root", line.table),
     "tunnel": ("what a tunnel carries, compared to a direct way with TLS", tunnel.table),
     "idle": ("CPU time and traffic of idle processes; needs root", idle.table),
+    "startup": ("CPU time of the installation, of a start and of commands", startup.table),
     "growth": ("what one change costs, with 100 and with 10,000 applications; needs root", growth.table),
     "members": ("what clients see when a backend of 100 members dies; needs root", idle.members_table),
 }

@@ -168,7 +168,8 @@ public final class JGroupsMembership implements Membership {
             throws MembershipException {
         StartChecks.lookUpHostName(SafeMessages::install).ifPresent(LOG::warn);
         StartChecks.checkBindAddress(spec.bindAddress(), credentials != null);
-        if (credentials != null) {
+        // A backend is about to connect. A load balancer may stay alone, and its clients should not wait for this work.
+        if (credentials != null && spec.role() == Role.BACKEND) {
             startThread("scrimp-rehearse", credentials::warmUp);
         }
         MemberNetwork network = MemberNetwork.open(spec, credentials, versions);

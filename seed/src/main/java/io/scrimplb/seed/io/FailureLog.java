@@ -2,6 +2,7 @@ package io.scrimplb.seed.io;
 
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -13,7 +14,8 @@ public final class FailureLog {
     /** Maximum number of failure kinds that are tracked. Additional kinds are logged at DEBUG. */
     private static final int MAX_KINDS = 32;
 
-    private final Logger log;
+    /** Supplies the logger on demand, because initializing the logging library would slow down every command. */
+    private final Supplier<Logger> log;
 
     private final String name;
     private final Set<String> logged = ConcurrentHashMap.newKeySet();
@@ -24,12 +26,13 @@ public final class FailureLog {
      * @param name the prefix of each log message, such as {@code leases}
      */
     public FailureLog(String name) {
-        this(LoggerFactory.getLogger(FailureLog.class), name);
+        this.log = () -> LoggerFactory.getLogger(FailureLog.class);
+        this.name = name;
     }
 
     /** Creates a failure log that writes to the given logger. */
     public FailureLog(Logger log, String name) {
-        this.log = log;
+        this.log = () -> log;
         this.name = name;
     }
 
@@ -52,9 +55,9 @@ public final class FailureLog {
             kind = failure.getClass().getName()
                     + (trace.length == 0 || failure instanceof OutOfMemoryError ? "" : " at " + trace[0]);
             if (logged.size() < MAX_KINDS && logged.add(kind)) {
-                log.error("{}: a task failed; please report this", name, failure);
+                log.get().error("{}: a task failed; please report this", name, failure);
             } else {
-                log.debug("{}: a task failed again", name, failure);
+                log.get().debug("{}: a task failed again", name, failure);
             }
         } catch (OutOfMemoryError noMemoryToLog) {
             logged.remove(kind);

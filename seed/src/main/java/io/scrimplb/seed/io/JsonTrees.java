@@ -17,6 +17,7 @@ import java.io.IOException;
 import java.io.StringWriter;
 import java.util.Iterator;
 import java.util.Map;
+import java.util.function.UnaryOperator;
 
 /**
  * Reads and writes JSON trees without Jackson's {@code ObjectMapper}, whose 300 classes would cost 2 MB and a tenth of
@@ -31,6 +32,7 @@ public final class JsonTrees {
     private static final int MAX_DEPTH = 100;
 
     private final JsonFactory factory;
+    private final UnaryOperator<String> textFilter;
 
     /** Creates an instance with Jackson's default limits and a lower nesting depth. */
     public JsonTrees() {
@@ -43,11 +45,23 @@ public final class JsonTrees {
      * @param limits the limits for parsed documents
      */
     public JsonTrees(StreamReadConstraints limits) {
-        this.factory = JsonFactory.builder()
-                .streamReadConstraints(limits)
-                .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
-                .disable(StreamReadFeature.INCLUDE_SOURCE_IN_LOCATION)
-                .build();
+        this(
+                JsonFactory.builder()
+                        .streamReadConstraints(limits)
+                        .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
+                        .disable(StreamReadFeature.INCLUDE_SOURCE_IN_LOCATION)
+                        .build(),
+                UnaryOperator.identity());
+    }
+
+    private JsonTrees(JsonFactory factory, UnaryOperator<String> textFilter) {
+        this.factory = factory;
+        this.textFilter = textFilter;
+    }
+
+    /** Returns a copy that applies a filter to every string value that it parses. Field names are not filtered. */
+    public JsonTrees withTextFilter(UnaryOperator<String> filter) {
+        return new JsonTrees(factory, filter);
     }
 
     public ObjectNode createObjectNode() {
@@ -81,7 +95,7 @@ public final class JsonTrees {
         }
     }
 
-    private static JsonNode document(JsonParser parser) throws IOException {
+    private JsonNode document(JsonParser parser) throws IOException {
         JsonToken first = parser.nextToken();
         if (first == null) {
             return NODES.missingNode();
@@ -94,11 +108,11 @@ public final class JsonTrees {
     }
 
     /** Reads a value recursively. The parser limits the nesting depth. */
-    private static JsonNode value(JsonParser parser, JsonToken token) throws IOException {
+    private JsonNode value(JsonParser parser, JsonToken token) throws IOException {
         return switch (token) {
             case START_OBJECT -> object(parser);
             case START_ARRAY -> array(parser);
-            case VALUE_STRING -> NODES.textNode(parser.getText());
+            case VALUE_STRING -> NODES.textNode(textFilter.apply(parser.getText()));
             case VALUE_NUMBER_INT ->
                 switch (parser.getNumberType()) {
                     case INT -> NODES.numberNode(parser.getIntValue());
@@ -113,7 +127,7 @@ public final class JsonTrees {
         };
     }
 
-    private static JsonNode object(JsonParser parser) throws IOException {
+    private JsonNode object(JsonParser parser) throws IOException {
         ObjectNode object = NODES.objectNode();
         for (String name = parser.nextFieldName(); name != null; name = parser.nextFieldName()) {
             object.set(name, value(parser, parser.nextToken()));
@@ -121,7 +135,7 @@ public final class JsonTrees {
         return object;
     }
 
-    private static JsonNode array(JsonParser parser) throws IOException {
+    private JsonNode array(JsonParser parser) throws IOException {
         ArrayNode array = NODES.arrayNode();
         for (JsonToken next = parser.nextToken(); next != JsonToken.END_ARRAY; next = parser.nextToken()) {
             array.add(value(parser, next));

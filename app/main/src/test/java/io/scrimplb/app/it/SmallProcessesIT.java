@@ -28,7 +28,7 @@ class SmallProcessesIT {
 
     private static final int MOST_OF_A_LOAD_BALANCER = 6_800;
 
-    /** The JVM does not archive some classes of picocli, which are compiled for Java 5. */
+    /** The training run does not load every library class that a process may need. */
     private static final int MOST_FROM_THE_JAR = 100;
 
     private static final long MOST_JAR_BYTES = 30_000_000;
@@ -90,6 +90,26 @@ class SmallProcessesIT {
                     .hasSizeLessThan(MOST_FROM_THE_JAR)
                     .noneMatch(line -> line.startsWith("io.scrimplb."));
         }
+    }
+
+    @Test
+    void aCommandFindsItsParserInTheArchiveAndInitializesNoCostlyLibrary() throws Exception {
+        Path log = directory.resolve("command.classes");
+        Path applications = Files.createDirectory(directory.resolve("apps.d"));
+        Files.writeString(applications.resolve("blog.yaml"), "application-port: 3000");
+        Path file = Files.writeString(
+                directory.resolve("scrimp.yaml"), "backend-config: {application-config-dir: " + applications + "}");
+
+        Scrimp command = rig.scrimp("validate", "-c", file.toString())
+                .jvm(options("backend", log))
+                .run();
+
+        assertThat(command.awaitExit()).isZero();
+        assertThat(Files.readAllLines(log))
+                .noneMatch(line -> line.startsWith("picocli.") && line.contains("source: file:"));
+        assertThat(classes(log))
+                .contains("picocli.CommandLine")
+                .doesNotContain("org.slf4j.LoggerFactory", "com.fasterxml.jackson.databind.ObjectMapper");
     }
 
     @Test

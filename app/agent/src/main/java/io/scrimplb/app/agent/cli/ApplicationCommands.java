@@ -172,7 +172,7 @@ public record ApplicationCommands(CommandContext context) {
     }
 
     private static String body(Record request) {
-        return JsonBinding.STANDARD.toTree(request).toString();
+        return JsonBinding.STANDARD.toText(request);
     }
 
     private void printServed(String name, AdminClient.Reply reply) throws IOException {

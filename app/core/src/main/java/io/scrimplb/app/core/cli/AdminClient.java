@@ -2,14 +2,12 @@ package io.scrimplb.app.core.cli;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.TextNode;
 import io.scrimplb.app.core.admin.AdminSocket;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.seed.io.BoundedHttpClient;
+import io.scrimplb.seed.io.JsonTrees;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.HttpURLConnection;
@@ -66,14 +64,7 @@ public final class AdminClient {
      */
     public record Reply(int status, String body) {
 
-        private static final ObjectMapper JSON = new ObjectMapper().setNodeFactory(new JsonNodeFactory() {
-            private static final long serialVersionUID = 1L;
-
-            @Override
-            public TextNode textNode(String text) {
-                return super.textNode(QuotedText.printable(text));
-            }
-        });
+        private static final JsonTrees JSON = new JsonTrees().withTextFilter(QuotedText::printable);
 
         public boolean ok() {
             return status == HttpURLConnection.HTTP_OK || status == HttpURLConnection.HTTP_ACCEPTED;

@@ -17,6 +17,9 @@ import picocli.CommandLine.TypeConversionException;
 /**
  * Defines commands for the command-line parser. The definitions are built in code, because reading annotations would
  * more than double a command's startup time.
+ *
+ * <p>Implement picocli's interfaces with classes, not lambdas. They are compiled for Java 5, and Java 17 omits such an
+ * interface and all its implementations from the class data archive if a lambda implements it.
  */
 public final class CommandSpecs {
     private CommandSpecs() {}
@@ -71,11 +74,14 @@ public final class CommandSpecs {
 
     /** Turns an {@link IllegalArgumentException} of the parser into a usage error. */
     public static <T> ITypeConverter<T> checked(Function<String, T> parser) {
-        return text -> {
-            try {
-                return parser.apply(text);
-            } catch (IllegalArgumentException bad) {
-                throw new TypeConversionException(oneLine(bad));
+        return new ITypeConverter<>() {
+            @Override
+            public T convert(String text) {
+                try {
+                    return parser.apply(text);
+                } catch (IllegalArgumentException bad) {
+                    throw new TypeConversionException(oneLine(bad));
+                }
             }
         };
     }

@@ -26,7 +26,6 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
@@ -43,8 +42,6 @@ public final class ClusterIdentity {
 
     /** A token that expires within this time is reported as a problem. */
     public static final Duration NEAR_END = Duration.ofDays(7);
-
-    private static final Logger log = LoggerFactory.getLogger(ClusterIdentity.class);
 
     private final ClusterConfig configured;
     private final Role role;
@@ -330,7 +327,8 @@ public final class ClusterIdentity {
             problems.set(List.of());
         } catch (IOException e) {
             Problem problem = CoreProblem.CREDENTIAL_NOT_SAVED.of(directory.path(), IoErrorText.text(e));
-            log.warn("{}", problem.sentence());
+            // The logger is not a constant, because commands use this class and need no logging library.
+            LoggerFactory.getLogger(ClusterIdentity.class).warn("{}", problem.sentence());
             unsaved = true;
             // The failure is always logged, but is listed as a problem only if the configuration alone would not let
             // this member rejoin after a restart. That is so if the secret has been rotated, or if the member relies on

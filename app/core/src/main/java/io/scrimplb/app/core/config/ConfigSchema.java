@@ -35,7 +35,8 @@ public final class ConfigSchema {
     }
 
     private static void replaceType(List<Key<?>> keys, Key<Values> key, ObjectType type) {
-        keys.set(keys.indexOf(key), Key.of(key.name(), type, key.doc()));
+        // Compare names, because the first call of a record's equals() costs a command 20 ms.
+        keys.replaceAll(other -> other.matches(key.name()) ? Key.of(key.name(), type, key.doc()) : other);
     }
 
     /** Returns the sections that belong in {@code load-balancer-config} or in {@code backend-config}, depending on the role. */

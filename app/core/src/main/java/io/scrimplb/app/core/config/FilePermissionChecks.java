@@ -59,7 +59,7 @@ final class FilePermissionChecks {
                 exposure.secretFile(value, file)
                         .filter(withSecrets::add)
                         .ifPresent(secret -> exposure.checkReadable(secret, "it contains " + value.path()));
-            } else if (!value.origin().equals(ValueOrigin.DEFAULT)) {
+            } else if (!(value.origin() instanceof ValueOrigin.Default)) {
                 exposure.checkNamed(value);
             }
         }

@@ -182,7 +182,7 @@ public final class FilterSchema {
 
     /** The filter kinds that require HTTP and are therefore invalid for tcp and tls. */
     static final List<Key<?>> HTTP_KINDS = KINDS.stream()
-            .filter(kind -> !kind.equals(ALLOW) && !kind.equals(DENY))
+            .filter(kind -> !kind.matches(ALLOW.name()) && !kind.matches(DENY.name()))
             .toList();
 
     /** Keys of the filters that decide who may use an application. */

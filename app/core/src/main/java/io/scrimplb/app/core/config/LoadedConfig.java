@@ -89,7 +89,7 @@ public record LoadedConfig(
     /** Returns whether a top-level key is set by the file, the environment or a flag. */
     public boolean isSet(String key) {
         return values.stream()
-                .anyMatch(value -> value.path().equals(key) && !value.origin().equals(ValueOrigin.DEFAULT));
+                .anyMatch(value -> value.path().equals(key) && !(value.origin() instanceof ValueOrigin.Default));
     }
 
     /** Returns the directory of the application files that this process serves, if any. */

@@ -67,7 +67,10 @@ record JvmOptionsCommand(CommandContext context) {
         };
     }
 
-    /** Returns the memory plan for a role. A backend's memory needs do not depend on its configuration. */
+    /**
+     * Returns the memory plan for a role. A backend's memory needs do not depend on its configuration. The launcher
+     * {@code app/dist/scrimp} must know each key that is read here, because it skips this command if none is set.
+     */
     private MemoryPlan plan(Role asked, ConfigFlags flags) throws ConfigException {
         if (asked == Role.BACKEND) {
             return MemoryPlan.ofThisMachine(asked, OptionalLong.empty());

@@ -33,6 +33,9 @@ public final class Main {
      */
     private static final String UNUSED_CONVERTERS = "picocli.converters.excludes";
 
+    /** The system property that keeps picocli from searching the jar for Groovy. */
+    private static final String NO_CLOSURES = "picocli.disable.closures";
+
     private Main() {}
 
     public static void main(String[] args) {
@@ -49,6 +52,7 @@ public final class Main {
         setDefault(OWN_DIRECT_MEMORY, "true");
         setDefault(FLIGHT_RECORDER_EVENTS, "false");
         setDefault(UNUSED_CONVERTERS, "java.sql.*,java.time.*");
+        setDefault(NO_CLOSURES, "true");
     }
 
     /**

@@ -19,6 +19,9 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import picocli.CommandLine;
+import picocli.CommandLine.IExecutionExceptionHandler;
+import picocli.CommandLine.IHelpSectionRenderer;
+import picocli.CommandLine.IVersionProvider;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.UsageMessageSpec;
@@ -92,7 +95,8 @@ final class ScrimpProgram {
      */
     CommandLine commandLine(String first) {
         List<String> names = commandNames();
-        CommandSpec top = top();
+        Callbacks callbacks = new Callbacks();
+        CommandSpec top = top(callbacks);
         if (names.contains(first)) {
             top.addSubcommand(first, command(first));
         } else {
@@ -109,11 +113,29 @@ final class ScrimpProgram {
         // picocli from expanding those arguments.
         program.setExpandAtFiles(!first.equals("deploy"));
         program.setParameterExceptionHandler(new UsageErrors());
-        program.setExecutionExceptionHandler((failure, command, parsed) -> report(failure));
+        program.setExecutionExceptionHandler(callbacks);
         return program;
     }
 
-    private static CommandSpec top() {
+    /** The callbacks for picocli. {@link CommandSpecs} explains why they are not lambdas. */
+    private final class Callbacks implements IExecutionExceptionHandler, IVersionProvider, IHelpSectionRenderer {
+        @Override
+        public int handleExecutionException(Exception failure, CommandLine command, CommandLine.ParseResult parsed) {
+            return report(failure);
+        }
+
+        @Override
+        public String[] getVersion() {
+            return new String[] {"scrimp " + Version.current()};
+        }
+
+        @Override
+        public String render(CommandLine.Help help) {
+            return commandList(help);
+        }
+    }
+
+    private static CommandSpec top(Callbacks callbacks) {
         CommandSpec top = CommandSpecs.group(
                 "scrimp",
                 "A load balancer that routes to applications as soon as they announce themselves.",
@@ -122,13 +144,13 @@ final class ScrimpProgram {
                 "Another one:  scrimp invite      (prints a command to run on that machine)",
                 "Exit codes:   0 success, 1 failure, 2 usage error, 3 invalid configuration, 4 a port"
                         + " cannot be used");
-        top.versionProvider(() -> new String[] {"scrimp " + Version.current()});
+        top.versionProvider(callbacks);
         top.addOption(OptionSpec.builder("-V", "--version")
                 .versionHelp(true)
                 .description("Shows the version")
                 .build());
         top.usageMessage().commandListHeading("%n").footerHeading("%n").width(100);
-        top.usageMessage().sectionMap().put(UsageMessageSpec.SECTION_KEY_COMMAND_LIST, ScrimpProgram::commandList);
+        top.usageMessage().sectionMap().put(UsageMessageSpec.SECTION_KEY_COMMAND_LIST, callbacks);
         return top;
     }
 

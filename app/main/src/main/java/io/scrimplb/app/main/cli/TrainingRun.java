@@ -4,12 +4,12 @@ import io.scrimplb.app.core.cli.CommandSpecs;
 import io.scrimplb.app.core.cli.ExitCode;
 import io.scrimplb.app.core.config.ConfigException;
 import io.scrimplb.app.core.process.StartException;
-import io.scrimplb.app.main.demo.Demo;
 import io.scrimplb.app.main.warmup.WarmUp;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.Writer;
 import java.security.GeneralSecurityException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
@@ -19,6 +19,18 @@ import java.util.Map;
  * machine's configuration.
  */
 public final class TrainingRun {
+    /** The commands that should start quickly. They run against a temporary load balancer. */
+    private static final List<String> COMMANDS = List.of(
+            "jvm-options lb",
+            "config show --query lb-engine",
+            "healthcheck",
+            "add --yes training=9,training.localhost",
+            "validate",
+            "status",
+            "list",
+            "show training",
+            "members");
+
     private TrainingRun() {}
 
     public static void main(String[] unused) {
@@ -35,12 +47,16 @@ public final class TrainingRun {
     private static void run() throws IOException, GeneralSecurityException, ConfigException, StartException {
         PrintWriter nowhere = new PrintWriter(Writer.nullWriter());
         DefaultRoleRunner roles = new DefaultRoleRunner(nowhere);
-        ScrimpProgram program = new ScrimpProgram(roles, Map.of(), List.of(), nowhere, nowhere, () -> false);
-        program.run("jvm-options", "lb");
-        program.run("lb", "--help");
-        program.run("backend", "--help");
+        ScrimpProgram program = new ScrimpProgram(
+                roles, Map.of("SCRIMP_GENERATE_ADMIN_TOKEN", "true"), List.of(), nowhere, nowhere, () -> false);
+        program.run("--help");
         roles.prepare();
-        Demo.startOnAnyPorts(nowhere).close();
-        WarmUp.loadClasses();
+        WarmUp.loadClasses(file -> {
+            for (String command : COMMANDS) {
+                List<String> arguments = new ArrayList<>(List.of(command.split(" ")));
+                arguments.add("--config=" + file);
+                program.run(arguments.toArray(String[]::new));
+            }
+        });
     }
 }

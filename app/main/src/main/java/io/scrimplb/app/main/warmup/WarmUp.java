@@ -42,6 +42,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import javax.net.SocketFactory;
 import javax.net.ssl.SSLContext;
@@ -152,7 +153,7 @@ public final class WarmUp implements AutoCloseable {
         LogLevel level = new LogLevel();
         level.set(Level.ERROR, QUIET);
         try (WarmUp warmUp = new WarmUp(tls)) {
-            warmUp.run(REQUESTS, false);
+            warmUp.run(REQUESTS, Optional.empty());
         } catch (IOException | GeneralSecurityException | ConfigException | StartException | RuntimeException e) {
             log.debug("the warm-up failed", e);
         } finally {
@@ -164,39 +165,46 @@ public final class WarmUp implements AutoCloseable {
      * Briefly runs a secured cluster with a backend and calls the status API, so that the JVM loads the classes
      * involved and can store them in a class data sharing (CDS) archive.
      *
+     * @param commands is called with the configuration file of the load balancer while the cluster is running
      * @throws IOException on an I/O error, such as a port conflict
      */
-    public static void loadClasses() throws IOException, GeneralSecurityException, ConfigException, StartException {
+    public static void loadClasses(Consumer<Path> commands)
+            throws IOException, GeneralSecurityException, ConfigException, StartException {
         try (WarmUp warmUp = new WarmUp(true)) {
-            warmUp.run(2, true);
+            warmUp.run(2, Optional.of(commands));
         }
     }
 
-    private void run(int requests, boolean whole)
+    private void run(int requests, Optional<Consumer<Path>> commands)
             throws IOException, GeneralSecurityException, ConfigException, StartException {
         var unused = Worker.runOnce("warm-up-application", this::answer);
         InetAddress loopback = InetAddress.getLoopbackAddress();
         int port = freePort(loopback);
-        ObjectNode cluster = cluster(whole);
+        ObjectNode cluster = cluster(commands.isPresent());
+        ObjectNode config = cluster.deepCopy();
+        if (commands.isPresent()) {
+            Path applications = Files.createDirectory(directory.resolve("apps.d"));
+            config.put("generate-admin-token", true);
+            config.putObject("backend-config").put("application-config-dir", applications.toString());
+        }
         try (LoadBalancer loadBalancer = LoadBalancer.start(
-                loadBalancer(cluster.deepCopy(), port),
-                new ListenDefaults(loopback, tls ? freePort(loopback) : port, port))) {
+                loadBalancer(config, port), new ListenDefaults(loopback, tls ? freePort(loopback) : port, port))) {
             SocketFactory sockets = tls ? trustingAll().getSocketFactory() : SocketFactory.getDefault();
             long end = System.nanoTime() + LIMIT_NANOS;
             for (int i = 0; i < requests && System.nanoTime() - end < 0; i++) {
                 ask(sockets.createSocket(loopback, port), "/");
             }
-            if (whole) {
+            if (commands.isPresent()) {
                 loadBalancer.proxy().warmUp(Duration.ofMillis(100), () -> false);
                 askByHttp2((SSLSocket) sockets.createSocket(loopback, port));
-                join(loadBalancer, cluster, port);
+                join(loadBalancer, cluster, port, commands.get());
             }
             loadBalancer.release();
         }
     }
 
     /** Starts a backend that joins the cluster, and sends typical monitoring requests to the load balancer. */
-    private void join(LoadBalancer loadBalancer, ObjectNode config, int port)
+    private void join(LoadBalancer loadBalancer, ObjectNode config, int port, Consumer<Path> commands)
             throws IOException, ConfigException, StartException {
         config.putObject("backend-config")
                 .putArray("applications")
@@ -214,6 +222,7 @@ public final class WarmUp implements AutoCloseable {
             for (String path : List.of("/readyz", "/api/v1/status")) {
                 ask(new Socket(admin.getAddress(), admin.getPort()), path);
             }
+            commands.accept(configFile(Role.LOAD_BALANCER));
         }
     }
 
@@ -283,8 +292,12 @@ public final class WarmUp implements AutoCloseable {
         return load(config, Role.LOAD_BALANCER);
     }
 
+    private Path configFile(Role role) {
+        return directory.resolve(role + ".json");
+    }
+
     private LoadedConfig load(ObjectNode config, Role role) throws IOException, ConfigException {
-        Path file = Files.writeString(directory.resolve(role + ".json"), config.toString());
+        Path file = Files.writeString(configFile(role), config.toString());
         return new ConfigLoader(ScrimpModules.schema(), Map.of(), List.of())
                 .load(new LoadRequest(Optional.of(file), Optional.of(role), Overrides.NONE));
     }

@@ -63,7 +63,7 @@ public record MemberStatus(
             return Optional.empty();
         }
         List<MemberStatus> others = members.stream()
-                .filter(other -> !other.equals(this) && ClusterIdentity.isNamedAfter(other.host, host))
+                .filter(other -> !other.id.equals(id) && ClusterIdentity.isNamedAfter(other.host, host))
                 .toList();
         if (others.size() != 1) {
             return Optional.empty();

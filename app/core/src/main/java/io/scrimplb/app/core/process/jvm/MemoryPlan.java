@@ -195,7 +195,8 @@ public record MemoryPlan(long heapBytes, long bufferBytes, long youngBytes, bool
         List<String> options = new ArrayList<>(List.of(
                 "-XX:+IgnoreUnrecognizedVMOptions",
                 "-XX:+UseSerialGC",
-                "-Xms6m",
+                // A smaller initial heap would cost a load balancer several full collections during startup.
+                youngBytes > 0 ? "-Xms6m" : "-Xms16m",
                 "-Xmx" + heapBytes / MB + "m",
                 // Grow the heap in small steps. Spare heap is not free: the young generation grows with the heap, and
                 // soon touches all its pages.

@@ -41,7 +41,6 @@ public final class StateDirectory {
     private static final Set<StandardOpenOption> CREATE =
             Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
 
-    private static final Logger LOG = LoggerFactory.getLogger(StateDirectory.class);
     static final String LOCK_FILE = "lock";
     private static final String DIRECTORY = "rwx------";
     private static final String FILE = "rw-------";
@@ -169,7 +168,7 @@ public final class StateDirectory {
         try (FileChannel names = FileChannel.open(directory, StandardOpenOption.READ)) {
             names.force(true);
         } catch (IOException e) {
-            LOG.debug("cannot sync the directory {}: {}", directory, IoErrorText.text(e));
+            log().debug("cannot sync the directory {}: {}", directory, IoErrorText.text(e));
         }
     }
 
@@ -229,7 +228,7 @@ public final class StateDirectory {
         try {
             Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString(DIRECTORY));
         } catch (IOException e) {
-            LOG.debug("the permissions of {} cannot be changed: {}", directory, IoErrorText.text(e));
+            log().debug("the permissions of {} cannot be changed: {}", directory, IoErrorText.text(e));
         }
     }
 
@@ -290,10 +289,10 @@ public final class StateDirectory {
                 return false;
             } catch (IOException e) {
                 // Continue without the lock, because some network file systems do not support locking.
-                LOG.warn(
-                        "{} cannot be locked; make sure that no other process uses this directory: {}",
-                        file,
-                        IoErrorText.text(e));
+                log().warn(
+                                "{} cannot be locked; make sure that no other process uses this directory: {}",
+                                file,
+                                IoErrorText.text(e));
                 return true;
             }
         }
@@ -304,9 +303,14 @@ public final class StateDirectory {
                     held.close();
                 }
             } catch (IOException e) {
-                LOG.debug("cannot close {}: {}", file, IoErrorText.text(e));
+                log().debug("cannot close {}: {}", file, IoErrorText.text(e));
             }
             held = null;
         }
+    }
+
+    /** Returns the logger. A constant would make every command initialize the logging library. */
+    private static Logger log() {
+        return LoggerFactory.getLogger(StateDirectory.class);
     }
 }
