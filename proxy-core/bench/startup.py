@@ -22,7 +22,7 @@ from report import markdown
 from scenarios import HOST
 
 _SCRIPTS = Path(__file__).resolve().parents[2] / "app" / "dist"
-_COMMANDS = (["status"], ["list"], ["validate"], ["add", "--yes", "blog=9,blog.example.com"])
+_COMMANDS = ("status", "list", "validate", "add --yes blog=9,blog.example.com@{port}")
 
 
 class _Installation:
@@ -89,7 +89,8 @@ class _Installation:
                 raise Failure(f"Scrimp LB did not finish starting: {self._process.last_words()}")
             time.sleep(0.1)
 
-    def command(self, arguments: list[str]) -> None:
+    def command(self, line: str) -> None:
+        arguments = line.format(port=self._port).split()
         self._run(f"`scrimp {arguments[0]}`", ["taskset", "-c", str(self._cpu), self._launcher, *arguments])
 
     def stop(self) -> None:
