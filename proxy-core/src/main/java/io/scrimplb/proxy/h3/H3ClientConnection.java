@@ -41,6 +41,9 @@ import io.scrimplb.proxy.workaround.GoAwayTiming;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.net.SocketAddress;
+import java.net.InetSocketAddress;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -386,8 +389,7 @@ final class H3ClientConnection extends SweepableHandler
         }
         // Stalled uploads may have filled the connection's flow-control window. New requests could not get through, so
         // ask the client to reconnect.
-        if (streams.stream().anyMatch(H3ClientStream::uploadWaits)
-                && unexplainedBytes() >= QuicSocket.ASSURED_WINDOW_BYTES) {
+        if (isBacklogged()) {
             beginShutdown();
         }
         if (goingAway && firstRefusedId == ALL_STREAMS && nowNanos - goAwayNanos > progress.reactionNanos()) {
@@ -408,6 +410,19 @@ final class H3ClientConnection extends SweepableHandler
                         || nowNanos - idleSinceNanos > LingeringClose.SENDING_NANOS)) {
             close(Http3ErrorCode.H3_NO_ERROR);
         }
+    }
+
+    private boolean isBacklogged() {
+        return streams.stream().anyMatch(H3ClientStream::uploadWaits) && unexplainedBytes() >= QuicSocket.ASSURED_WINDOW_BYTES;
+    }
+
+    /**
+     * Returns the client's address if much of its data waits for an application. Netty reports the sender of the latest
+     * datagram, which may be forged, so any IP address other than that of the handshake is ignored.
+     */
+    Optional<SocketAddress> backloggedSender() {
+        return isBacklogged() && channel.remoteSocketAddress() instanceof InetSocketAddress sender && sender.getAddress().equals(peer.inet())
+                ? Optional.of(sender) : Optional.empty();
     }
 
     private void updateProgress() {

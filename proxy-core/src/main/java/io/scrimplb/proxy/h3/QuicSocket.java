@@ -26,6 +26,10 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.net.SocketAddress;
+import io.scrimplb.proxy.transport.MemoryBudget.Area;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
@@ -94,6 +98,7 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
     private final DatagramSockets.Socket socket;
     private final DatagramOutput output;
     private final NativeMemoryGuard guard;
+    private final UploadBrake brake;
     private final AmplificationLimit amplification = new AmplificationLimit();
 
     /**
@@ -125,6 +130,7 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
         this.loop = resources.loop();
         this.socket = socket;
         this.guard = new NativeMemoryGuard(NativeMemoryGuard::residentBytes, port.memoryCeiling());
+        this.brake = new UploadBrake(this::backloggedSenders, System.nanoTime());
         this.output = new DatagramOutput(amplification, this::drop);
     }
 
@@ -228,6 +234,10 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
             drop(refusal);
             return;
         }
+        if (brake.drops(packet.sender(), size, loop.memory().budget().utilization(Area.BUFFERS), loop.now())) {
+            drop(DropReason.LIMIT);
+            return;
+        }
         if (ids == null) {
             ids = new ConnectionIds(port.tag(), socket.index(), port.key(), this::wantsToken);
             ctx.pipeline().addLast(output, codec(ids));
@@ -278,6 +288,10 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
         ByteBuf filler = ctx.alloc().directBuffer(NEW_PORT_FILLER_BYTES);
         filler.writeBytes(packet.content(), start, 1 + ConnectionIds.LENGTH).writeZero(filler.writableBytes());
         ctx.fireChannelRead(packet.replace(filler));
+    }
+
+    private Set<SocketAddress> backloggedSenders() {
+        return connections().stream().flatMap(connection -> connection.backloggedSender().stream()).collect(Collectors.toSet());
     }
 
     private List<H3ClientConnection> connections() {

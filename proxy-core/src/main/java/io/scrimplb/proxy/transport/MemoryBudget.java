@@ -186,7 +186,8 @@ public final class MemoryBudget {
         return Math.max(utilization(Area.HEAP), Math.max(utilization(Area.BUFFERS), utilization(Area.KERNEL)));
     }
 
-    private double utilization(Area area) {
+    /** Returns the fraction of one area's limit that is in use. */
+    public double utilization(Area area) {
         return (double) used(area) / limit(area);
     }
 
