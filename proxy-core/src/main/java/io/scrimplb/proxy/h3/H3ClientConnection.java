@@ -39,11 +39,11 @@ import io.scrimplb.proxy.transport.RequestPacer;
 import io.scrimplb.proxy.transport.SweepableHandler;
 import io.scrimplb.proxy.workaround.GoAwayTiming;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.net.SocketAddress;
-import java.net.InetSocketAddress;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -413,7 +413,8 @@ final class H3ClientConnection extends SweepableHandler
     }
 
     private boolean isBacklogged() {
-        return streams.stream().anyMatch(H3ClientStream::uploadWaits) && unexplainedBytes() >= QuicSocket.ASSURED_WINDOW_BYTES;
+        return streams.stream().anyMatch(H3ClientStream::uploadWaits)
+                && unexplainedBytes() >= QuicSocket.ASSURED_WINDOW_BYTES;
     }
 
     /**
@@ -421,8 +422,11 @@ final class H3ClientConnection extends SweepableHandler
      * datagram, which may be forged, so any IP address other than that of the handshake is ignored.
      */
     Optional<SocketAddress> backloggedSender() {
-        return isBacklogged() && channel.remoteSocketAddress() instanceof InetSocketAddress sender && sender.getAddress().equals(peer.inet())
-                ? Optional.of(sender) : Optional.empty();
+        return isBacklogged()
+                        && channel.remoteSocketAddress() instanceof InetSocketAddress sender
+                        && sender.getAddress().equals(peer.inet())
+                ? Optional.of(sender)
+                : Optional.empty();
     }
 
     private void updateProgress() {

@@ -17,22 +17,22 @@ import io.scrimplb.proxy.telemetry.DropReason;
 import io.scrimplb.proxy.transport.ClientAddresses;
 import io.scrimplb.proxy.transport.DatagramSockets;
 import io.scrimplb.proxy.transport.Loop;
+import io.scrimplb.proxy.transport.MemoryBudget.Area;
 import io.scrimplb.proxy.transport.ProxyHeader;
 import io.scrimplb.proxy.transport.TightAllocator;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.SocketAddress;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Set;
-import java.util.stream.Collectors;
-import java.net.SocketAddress;
-import io.scrimplb.proxy.transport.MemoryBudget.Area;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -291,7 +291,9 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
     }
 
     private Set<SocketAddress> backloggedSenders() {
-        return connections().stream().flatMap(connection -> connection.backloggedSender().stream()).collect(Collectors.toSet());
+        return connections().stream()
+                .flatMap(connection -> connection.backloggedSender().stream())
+                .collect(Collectors.toSet());
     }
 
     private List<H3ClientConnection> connections() {

@@ -24,6 +24,7 @@ import io.netty.handler.codec.quic.QuicStreamChannel;
 import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
 import io.netty.util.concurrent.Future;
 import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
 import java.security.cert.Certificate;
 import java.util.ArrayList;
 import java.util.List;
@@ -42,7 +43,7 @@ final class Http3Flood implements AutoCloseable {
             .applicationProtocols("h3")
             .build();
     private final ByteBuf upload =
-            Unpooled.unreleasableBuffer(Unpooled.directBuffer().writeZero(256 << 10));
+            Unpooled.unreleasableBuffer(Unpooled.wrappedBuffer(ByteBuffer.allocateDirect(256 << 10)));
     private final InetSocketAddress target;
     private final String host;
     private final List<QuicChannel> open = new ArrayList<>();
