@@ -51,7 +51,8 @@ final class OfferedApplicationsTest {
                 .containsExactly("site");
         assertThat(announcement.problems())
                 .extracting(Problem::message)
-                .anyMatch(message -> message.contains("thief is skipped") && message.contains("port " + port));
+                .anyMatch(message ->
+                        message.contains("thief is skipped") && message.contains("application-port is " + port));
         assertThat(add("thief", "\"application-port\": 80")).hasSize(2);
     }
 
