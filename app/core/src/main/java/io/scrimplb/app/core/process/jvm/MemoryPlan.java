@@ -79,7 +79,10 @@ public record MemoryPlan(long heapBytes, long bufferBytes, long youngBytes, bool
     /** The minimum for buffers outside the small mode. It holds the windows of a few fast transfers on long lines. */
     private static final long LONG_LINE_BUFFER_BYTES = 40 * MB;
 
-    /** Socket buffers always get this much of a container, because the kernel can drop cached files to make room. */
+    /**
+     * Socket buffers get at least this much of a container, and at least a sixth of it. There is room for them even if
+     * the process may use the whole container, because the heap is rarely full and the kernel can drop cached files.
+     */
     private static final long LEAST_SOCKET_BYTES = 32 * MB;
 
     /** Resident memory of the native QUIC library and the HTTP/3 classes. */
@@ -121,14 +124,28 @@ public record MemoryPlan(long heapBytes, long bufferBytes, long youngBytes, bool
     /** Creates a plan based on the memory of the machine or container in which this process runs. */
     public static MemoryPlan ofThisMachine(Role role, OptionalLong limitBytes) {
         OperatingSystemMXBean machine = (OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();
-        long availableBytes = machine.getTotalMemorySize();
-        return isContainerLimit(availableBytes, Path.of("/proc/meminfo"))
-                ? ofContainer(role, limitBytes, availableBytes)
-                : of(role, limitBytes, availableBytes);
+        return ofSystem(role, limitBytes, machine.getTotalMemorySize(), Path.of("/"));
     }
 
     /**
-     * Creates a plan for a process that has a memory control group to itself. By default, a load balancer takes three
+     * Creates a plan for the system whose file system begins at {@code root}.
+     *
+     * <p>Where systemd runs, a memory control group is not reserved for one process. The limit of a service must hold
+     * two load balancers during a reload, and that of a slice or a system container also covers other programs. The
+     * default is therefore the same as on a machine of that size.
+     */
+    static MemoryPlan ofSystem(Role role, OptionalLong limitBytes, long availableBytes, Path root) {
+        if (!isContainerLimit(availableBytes, root.resolve("proc/meminfo"))) {
+            return of(role, limitBytes, availableBytes);
+        }
+        if (limitBytes.isEmpty() && Files.isDirectory(root.resolve("run/systemd/system"))) {
+            return ofContainer(role, OptionalLong.of(automatic(role, availableBytes)), availableBytes);
+        }
+        return ofContainer(role, limitBytes, availableBytes);
+    }
+
+    /**
+     * Creates a plan for a process in a memory control group. By default, a load balancer takes three
      * quarters of the group's limit. The rest is left for socket buffers, which the kernel charges to the same group.
      */
     public static MemoryPlan ofContainer(Role role, OptionalLong limitBytes, long containerBytes) {
@@ -137,7 +154,7 @@ public record MemoryPlan(long heapBytes, long bufferBytes, long youngBytes, bool
         }
         long limit = limitBytes.orElse(containerBytes / 4 * 3);
         MemoryPlan plan = of(role, OptionalLong.of(limit), containerBytes);
-        long sockets = Math.max(LEAST_SOCKET_BYTES, containerBytes - limit);
+        long sockets = Math.max(Math.max(LEAST_SOCKET_BYTES, containerBytes / 6), containerBytes - limit);
         return new MemoryPlan(plan.heapBytes, plan.bufferBytes, plan.youngBytes, plan.optimizing, sockets);
     }
 

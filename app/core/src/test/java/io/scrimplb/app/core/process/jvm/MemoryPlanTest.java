@@ -57,6 +57,25 @@ class MemoryPlanTest {
                 .contains("-Dscrimp.socket-bytes=" + sockets * MB);
     }
 
+    @ParameterizedTest
+    @CsvSource({"128, 32", "192, 32", "3072, 512"})
+    void socketBuffersGrowWithAContainerThatIsGivenEntirelyToTheProcess(long container, long sockets) {
+        MemoryPlan plan = MemoryPlan.ofContainer(Role.LOAD_BALANCER, OptionalLong.of(container * MB), container * MB);
+
+        assertThat(plan.socketBytes()).isEqualTo(sockets * MB);
+    }
+
+    @Test
+    void aLimitOfSystemdLeavesRoomForTheSecondProcessOfAReload(@TempDir Path root) throws IOException {
+        Files.writeString(Files.createDirectory(root.resolve("proc")).resolve("meminfo"), "MemTotal: 4194304 kB\n");
+        MemoryPlan container = MemoryPlan.ofSystem(Role.LOAD_BALANCER, OptionalLong.empty(), 512 * MB, root);
+        Files.createDirectories(root.resolve("run/systemd/system"));
+        MemoryPlan service = MemoryPlan.ofSystem(Role.LOAD_BALANCER, OptionalLong.empty(), 512 * MB, root);
+
+        assertThat(container.options()).contains("-Xmx222m");
+        assertThat(service.options()).contains("-Xmx64m");
+    }
+
     @Test
     void aContainerHasLessMemoryThanItsMachine(@TempDir Path directory) throws IOException {
         Path meminfo = Files.writeString(directory.resolve("meminfo"), "MemTotal:    524288 kB\nMemFree:  1 kB\n");

@@ -1,0 +1,89 @@
+package io.scrimplb.app.main.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.scrimplb.app.core.config.ConfigLoader;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests when the launcher uses the saved JVM options. A script that prints its arguments takes the place of Java. */
+@EnabledOnOs(OS.LINUX)
+class LauncherTest {
+    private static final Path LAUNCHER = Path.of("dist", "scrimp");
+    private static final String SAVED = "-XX:SharedArchiveFile=saved";
+
+    @TempDir
+    Path prefix;
+
+    @BeforeEach
+    void install() throws Exception {
+        write(
+                "bin/scrimp",
+                Files.readString(LAUNCHER)
+                        .replace("/usr/local", prefix.toRealPath().toString())
+                        .replace("/var/cache/scrimplb", "cache")
+                        .replace("/etc/scrimplb", "etc"));
+        write("libexec/scrimplb/functions", Files.readString(Path.of("dist", "systemd", "functions")));
+        write("libexec/scrimplb/run-role", "");
+        write("lib/scrimplb/java/bin/java", "#!/bin/sh\necho \"$@\"\n");
+        write("cache/jvm.options", "-Xmx32m");
+        write("etc/scrimp.json", Files.readString(Path.of("dist", "debian", "scrimp.json")));
+        shell(". libexec/scrimplb/functions; echo " + SAVED + " >cache/lb-$(memory_sizes).options");
+    }
+
+    @Test
+    void thePackagedConfigurationNeedsNoSecondJvm() throws Exception {
+        assertThat(shell("sh bin/scrimp lb")).contains(SAVED).doesNotContain("jvm-options");
+        assertThat(shell("sh bin/scrimp backend")).contains("@cache/").doesNotContain("jvm-options");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "echo 'memory: 1g' >etc/scrimp.yaml; sh bin/scrimp lb",
+                "echo 'http3: true' >other.yaml; sh bin/scrimp lb --config=other.yaml",
+                "echo 'memory: 1g' >other.yaml; SCRIMP_CONFIG=other.yaml sh bin/scrimp lb",
+                "SCRIMP_LOAD_BALANCER_CONFIG_LIMITS_MEMORY=1g sh bin/scrimp lb",
+                "JAVA_HOME=/other sh bin/scrimp lb",
+                "mv cache/lb-* cache/lb-16.options; sh bin/scrimp lb",
+                "truncate -s 0 cache/lb-*; sh bin/scrimp lb",
+                "truncate -s 0 cache/jvm.options; sh bin/scrimp backend"
+            })
+    void optionsThatAreOutdatedOrLostAreComputedAgain(String commands) throws Exception {
+        assertThat(shell(commands)).contains("jvm-options").doesNotContain(SAVED);
+    }
+
+    @Test
+    void theLauncherKnowsEveryDefaultConfigurationFile() throws IOException {
+        assertThat(Files.readString(LAUNCHER).split("\\s+"))
+                .containsAll(
+                        ConfigLoader.SEARCH_PATH.stream().map(Path::toString).toList());
+    }
+
+    private void write(String name, String text) throws IOException {
+        Path file = prefix.resolve(name);
+        Files.createDirectories(file.getParent());
+        Files.setPosixFilePermissions(Files.writeString(file, text), PosixFilePermissions.fromString("rwx------"));
+    }
+
+    private String shell(String commands) throws IOException, InterruptedException {
+        Process process = new ProcessBuilder(
+                        "env", "-i", "PATH=/usr/bin:/bin", "STATE_DIRECTORY=state", "sh", "-ec", commands)
+                .directory(prefix.toFile())
+                .redirectErrorStream(true)
+                .start();
+        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        assertThat(process.waitFor()).as(output).isZero();
+        return output;
+    }
+}
