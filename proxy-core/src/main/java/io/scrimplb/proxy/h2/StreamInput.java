@@ -276,6 +276,9 @@ final class StreamInput {
     ByteBuf take() {
         ByteBuf part = Objects.requireNonNull(Objects.requireNonNull(held).poll());
         free(part.readableBytes());
+        if (ended) {
+            closeWindow();
+        }
         return part;
     }
 
@@ -322,11 +325,11 @@ final class StreamInput {
         consume(size);
     }
 
-    /** Releases the memory that was reserved for enlarging this stream's flow-control window. */
+    /** Repays the window's loan, except for the part that holds data. Call this when no more data is expected. */
     void closeWindow() {
         WindowEstimator present = window;
         if (present != null) {
-            present.close();
+            present.close(size());
             applyWindow(present);
         }
     }
@@ -336,12 +339,12 @@ final class StreamInput {
      * because Netty does that when a stream closes.
      */
     void close() {
-        closeWindow();
         int size = size();
         if (held != null && size > 0) {
             held.release();
             free(size);
         }
+        closeWindow();
     }
 
     private void free(int bytes) {

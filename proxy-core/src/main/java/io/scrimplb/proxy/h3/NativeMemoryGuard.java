@@ -40,6 +40,12 @@ final class NativeMemoryGuard {
     static final int EMERGENCY_BYTES = 24 << 20;
 
     /**
+     * Growth above the ceiling at which all suspects are closed. Padding looks like unread data but uses no memory, so a
+     * client could otherwise protect its fragments with decoy connections that are always closed first.
+     */
+    static final int MAX_GROWTH_BYTES = 28 << 20;
+
+    /**
      * Frame headers, acknowledgements and duplicates are never read by a stream. They normally amount to less than
      * 1/{@code OVERHEAD_PART} of the data that a connection has transferred.
      */
@@ -163,7 +169,7 @@ final class NativeMemoryGuard {
             return;
         }
         // Assume half of the worst-case amplification, so that enough memory is freed.
-        long wanted = attributedBytes;
+        long wanted = attributedBytes > MAX_GROWTH_BYTES ? Long.MAX_VALUE : attributedBytes;
         for (int i = 0; i < ranked.size() && wanted > 0; i++) {
             wanted -= ranked.get(i).bytes * AMPLIFICATION / 2;
             ranked.get(i).connection.evict();

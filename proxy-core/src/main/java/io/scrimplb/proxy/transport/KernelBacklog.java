@@ -280,6 +280,7 @@ final class KernelBacklog {
      * that has lasted for {@code STUCK_NANOS}, also adds the data to {@code stuckBytes}.
      */
     private boolean add(Channel socket, KernelSocket.Queues queues, long nowNanos) {
+        KernelSocket.limitReceiveBuffer(socket, queues);
         long bytes = (long) queues.receiveBytes() + queues.sendBytes() + pipedBytes(socket);
         if (bytes == 0) {
             if (wasQueued(socket)) {

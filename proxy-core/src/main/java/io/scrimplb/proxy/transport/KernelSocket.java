@@ -7,6 +7,8 @@ import io.netty.channel.unix.UnixChannel;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -36,7 +38,16 @@ public final class KernelSocket {
      */
     private static final int LOOPBACK_SEGMENT_BYTES = 7_000;
 
+    /**
+     * The largest receive buffer. Recent kernels grow a buffer to 32 MB on a long line, so a single paused transfer would
+     * exceed {@link MemoryBudget#CLIENT_SHARE_BYTES} and be closed.
+     */
+    private static final int MAX_RECEIVE_BUFFER_BYTES = 8 << 20;
+
     private static final int SOL_SOCKET = 1;
+    private static final int SO_RCVBUF = 8;
+    private static final int SO_BUF_LOCK = 72;
+    private static final int SOCK_RCVBUF_LOCK = 2;
     private static final int SO_MEMINFO = 55;
     private static final int SOL_TCP = 6;
     private static final int TCP_MAXSEG = 2;
@@ -46,6 +57,7 @@ public final class KernelSocket {
 
     // Offsets into the SO_MEMINFO array, and the number of bytes to read.
     private static final int RMEM_ALLOC = 0;
+    private static final int RCVBUF = 4;
     private static final int WMEM_QUEUED = 20;
     private static final int MEMINFO_BYTES = 24;
 
@@ -59,7 +71,7 @@ public final class KernelSocket {
     private static final Logger log = LoggerFactory.getLogger(KernelSocket.class);
 
     /** The kernel memory used by a socket's receive and send queues. The values match the output of {@code ss -m}. */
-    record Queues(int receiveBytes, int sendBytes) {}
+    record Queues(int receiveBytes, int sendBytes, int receiveBufferBytes) {}
 
     private KernelSocket() {}
 
@@ -95,7 +107,32 @@ public final class KernelSocket {
 
     static Queues queues(Channel channel) {
         ByteBuffer memory = get(channel, SOL_SOCKET, SO_MEMINFO, MEMINFO_BYTES);
-        return new Queues(memory.getInt(RMEM_ALLOC), memory.getInt(WMEM_QUEUED));
+        return new Queues(memory.getInt(RMEM_ALLOC), memory.getInt(WMEM_QUEUED), memory.getInt(RCVBUF));
+    }
+
+    /** Stops the growth of a receive buffer that has exceeded {@link #MAX_RECEIVE_BUFFER_BYTES}. */
+    static void limitReceiveBuffer(Channel channel, Queues measured) {
+        if (measured.receiveBufferBytes() <= MAX_RECEIVE_BUFFER_BYTES) {
+            return;
+        }
+        // The kernel doubles the requested size.
+        int requestedBytes = MAX_RECEIVE_BUFFER_BYTES / 2;
+        if (maxRequestedReceiveBytes() >= requestedBytes) {
+            set(channel, SOL_SOCKET, SO_RCVBUF, requestedBytes);
+        } else {
+            // A request would be reduced to a size that is too small for the line, so keep the current size.
+            set(channel, SOL_SOCKET, SO_BUF_LOCK, SOCK_RCVBUF_LOCK);
+        }
+    }
+
+    /** Returns {@code net.core.rmem_max}, or 0 if it is unavailable. */
+    static long maxRequestedReceiveBytes() {
+        try {
+            return Long.parseLong(
+                    Files.readAllLines(Path.of("/proc/sys/net/core/rmem_max")).get(0));
+        } catch (IOException e) {
+            return 0;
+        }
     }
 
     /** Returns the number of bytes received, plus the number of sent bytes that the peer has acknowledged. */
@@ -116,9 +153,13 @@ public final class KernelSocket {
     }
 
     private static void set(Channel channel, int option, int value) {
+        set(channel, SOL_TCP, option, value);
+    }
+
+    private static void set(Channel channel, int level, int option, int value) {
         if (channel instanceof UnixChannel unix && unix.fd() instanceof Socket socket && socket.isOpen()) {
             try {
-                socket.setIntOpt(SOL_TCP, option, value);
+                socket.setIntOpt(level, option, value);
             } catch (IOException | RuntimeException e) {
                 log.debug("could not set option {} of a socket: {}", option, e.getMessage());
             }

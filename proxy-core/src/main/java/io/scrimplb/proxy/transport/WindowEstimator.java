@@ -21,7 +21,7 @@ public final class WindowEstimator {
     /** The largest window. It equals Linux's default limit for a TCP send buffer, and carries 330 Mbit/s at 100 ms. */
     public static final int MAX_BYTES = 4 * 1024 * 1024;
 
-    /** A transfer that makes no progress for this long loses its enlarged window. */
+    /** A transfer that receives less than its initial window in this time has paused, and loses its larger window. */
     public static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(1_500);
 
     /** Shorter rounds are rounded up, to allow for thread scheduling delays. */
@@ -62,6 +62,7 @@ public final class WindowEstimator {
     private int targetBytes;
     private int waitingBytes;
     private long progressNanos;
+    private int bytesSinceProgress;
     private boolean closed;
 
     /** The sender's credit when the current round began, or -1 if no round has begun. */
@@ -118,6 +119,14 @@ public final class WindowEstimator {
         return waitingBytes;
     }
 
+    /**
+     * Returns whether memory has run out while this stream holds much more data than its loan covers. This happens if a
+     * sender pauses until the loan has been repaid, and then uses its old credit.
+     */
+    public boolean isOverdrawn() {
+        return waitingBytes > 2 * initialBytes + borrowedBytes && lender.isExhausted();
+    }
+
     /** Moves the loan to the share of the client that now uses the stream. */
     public void setClient(long next) {
         if (next != client && borrowedBytes > 0) {
@@ -133,7 +142,11 @@ public final class WindowEstimator {
      * @param creditBytes how much the sender may still send after this data
      */
     public void received(int bytes, int creditBytes, long nowNanos) {
-        progressNanos = nowNanos;
+        bytesSinceProgress += bytes;
+        if (bytesSinceProgress >= initialBytes || roundCreditBytes < 0) {
+            bytesSinceProgress = 0;
+            progressNanos = nowNanos;
+        }
         waitingBytes += bytes;
         roundBytes += bytes;
         // A probe is measured from the moment when the sender has used up its excess credit.
@@ -175,13 +188,14 @@ public final class WindowEstimator {
 
     /**
      * Records that the reader has consumed data. The window grows by at most the same amount, so it can double in each
-     * round trip, as TCP's congestion window does.
+     * round trip, as TCP's congestion window does. The loan shrinks by at most that amount too, because the sender
+     * keeps the credit that it already has.
      *
      * @param limitBytes the largest window that the caller has a use for
      */
     public void consumed(int bytes, long limitBytes) {
         waitingBytes -= bytes;
-        resize(clamp((double) Math.min(limitBytes, Math.min(targetBytes, windowBytes + bytes))));
+        resize(clamp((double) Math.min(limitBytes, Math.min(targetBytes, windowBytes + bytes))), borrowedBytes - bytes);
     }
 
     /**
@@ -191,25 +205,31 @@ public final class WindowEstimator {
     public void sweep(long nowNanos) {
         if (nowNanos - progressNanos >= PAUSE_NANOS) {
             restart();
-            resize(initialBytes);
+            resize(initialBytes, 0);
         }
     }
 
-    private void resize(int wantedBytes) {
+    private void resize(int wantedBytes, int promisedBytes) {
         if (!closed && (wantedBytes > initialBytes || borrowedBytes > 0)) {
-            int filledBytes = Math.max(0, waitingBytes - initialBytes);
-            borrowedBytes = lender.renew(client, borrowedBytes, wantedBytes - initialBytes, filledBytes);
+            int committedBytes = Math.max(0, Math.max(promisedBytes, waitingBytes - initialBytes));
+            borrowedBytes = lender.renew(client, borrowedBytes, wantedBytes - initialBytes, committedBytes);
             windowBytes = Math.min(wantedBytes, initialBytes + borrowedBytes);
         }
     }
 
     /** Repays the loan. The window never grows again. May be called repeatedly. */
     public void close() {
+        close(0);
+    }
+
+    /** Like {@link #close()}, but keeps the part of the loan that is needed for data that is still buffered. */
+    public void close(int bufferedBytes) {
         closed = true;
         windowBytes = initialBytes;
-        if (borrowedBytes > 0) {
-            lender.add(client, -borrowedBytes);
-            borrowedBytes = 0;
+        int repaidBytes = borrowedBytes - Math.max(0, bufferedBytes - initialBytes);
+        if (repaidBytes > 0) {
+            lender.add(client, -repaidBytes);
+            borrowedBytes -= repaidBytes;
         }
     }
 }

@@ -40,18 +40,23 @@ public final class WindowLender {
         return lentBytes;
     }
 
+    /** Returns whether data occupies all the memory that could be lent. */
+    boolean isExhausted() {
+        return usedBytes.getAsLong() >= limitBytes;
+    }
+
     /**
      * Changes the size of a loan, and returns the new size. If memory has become scarce, the result can be smaller than
      * the current loan.
      *
      * @param client the {@linkplain ClientAddresses#clientKey client key}
-     * @param filledBytes the amount that is occupied by data, and therefore cannot be taken back
+     * @param committedBytes the amount that holds data or was promised to the sender, and cannot be taken back
      */
-    synchronized int renew(long client, int currentBytes, int wantedBytes, int filledBytes) {
+    synchronized int renew(long client, int currentBytes, int wantedBytes, int committedBytes) {
         long free = limitBytes - Math.max(lentBytes, usedBytes.getAsLong());
         long ofClient = lentByClient.getOrDefault(client, 0L);
         double allowed = TRANSFER_SHARE * (CLIENT_SHARE * (free + ofClient) - (ofClient - currentBytes));
-        int granted = (int) Math.max(Math.min(currentBytes, filledBytes), Math.min(wantedBytes, allowed));
+        int granted = (int) Math.max(Math.min(currentBytes, committedBytes), Math.min(wantedBytes, allowed));
         add(client, granted - currentBytes);
         return granted;
     }

@@ -302,20 +302,30 @@ abstract class TunnelConnection {
             return;
         }
         count(length);
+        if (stream.isOverdrawn()) {
+            // The peer has kept recalled credit. The memory budget would react too late, because another thread
+            // enforces it, and might close the streams of other peers.
+            abortForLackOfMemory(stream, owner);
+            return;
+        }
         try {
             if (length > 0 && owner.received(bytes, length)) {
                 withNewBytes.add(owner);
             }
         } catch (OutOfMemoryError e) {
             // Fail only this stream rather than the whole connection.
-            owner.ended(new TunnelException("not enough memory to buffer its data"), true);
-            abort(stream);
+            abortForLackOfMemory(stream, owner);
             return;
         }
         if (ends) {
             owner.inputEnded();
             stream.endInput();
         }
+    }
+
+    private void abortForLackOfMemory(WireStream stream, TunnelStream owner) {
+        owner.ended(new TunnelException("not enough memory to buffer its data"), true);
+        abort(stream);
     }
 
     private void marked(int streamId) {

@@ -169,6 +169,11 @@ final class WireStream {
         }
     }
 
+    /** See {@link WindowEstimator#isOverdrawn}. */
+    boolean isOverdrawn() {
+        return window != null && window.isOverdrawn();
+    }
+
     void endInput() {
         inputEnded = true;
         closeIfEnded();

@@ -77,6 +77,20 @@ final class StreamInputTest {
     }
 
     @Test
+    void aCompleteResponseCountsAgainstTheShareOfItsClientUntilItIsDelivered() throws Exception {
+        open(false).run(200, 100, 2);
+        int bytes = 1 << 20;
+        input.received(bytes, 0, true);
+        input.hold(Unpooled.wrappedBuffer(new byte[bytes]));
+
+        input.closeWindow();
+        assertThat(borrowedBytes).isEqualTo(bytes - StreamInput.ENDPOINT_WINDOW_BYTES);
+
+        input.take().release();
+        assertThat(borrowedBytes).isZero();
+    }
+
+    @Test
     void aWindowIntoWhichTheRestFitsDoesNotGrow() throws Exception {
         SimulatedLine line = open(false);
         input.expect(2 * StreamInput.ENDPOINT_WINDOW_BYTES);

@@ -86,6 +86,19 @@ class NativeMemoryGuardTest {
     }
 
     @Test
+    void decoysCannotProtectAConnectionThatHoldsFragments() {
+        var browser = connection(2_000);
+        connection(1_000_000);
+        for (int i = 0; i < 100; i++) {
+            connection(5_000_000);
+        }
+
+        growSteadily(29 << 20);
+
+        assertThat(open).containsExactly(browser);
+    }
+
+    @Test
     void growthIsForgottenOnceTheMemoryIsReturned() {
         growSteadily(50 << 20);
         grow(-50 << 20);

@@ -105,6 +105,29 @@ final class WindowEstimatorTest {
     }
 
     @Test
+    void aTrickleOfDataDoesNotKeepALoan() throws Exception {
+        Transfer transfer = new Transfer(1).accelerate();
+
+        for (int second = 1; second <= 5; second++) {
+            long nowNanos = transfer.line.now() + second * 1000 * SimulatedLine.MILLI;
+            transfer.receive(1, nowNanos);
+            transfer.window.sweep(nowNanos);
+        }
+
+        assertThat(lender.lentBytes()).isLessThan(INITIAL_BYTES);
+    }
+
+    @Test
+    void theCreditOfAnActiveSenderStaysCoveredWhenMemoryBecomesScarce() throws Exception {
+        Transfer transfer = new Transfer(1).accelerate();
+        usedBytes = LENDABLE_BYTES;
+
+        transfer.receive(1000, transfer.line.now());
+
+        assertThat(INITIAL_BYTES + lender.lentBytes()).isGreaterThanOrEqualTo(transfer.credit);
+    }
+
+    @Test
     void aPausedReaderRepaysAsItsDataDrains() throws Exception {
         Transfer transfer = new Transfer(1).accelerate();
         transfer.stopReading();

@@ -15,6 +15,8 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The flow-control frames of a tunnel stream on a simulated line. Both ends of a tunnel use the same code. */
 final class TunnelWindowTest {
@@ -28,7 +30,11 @@ final class TunnelWindowTest {
     void open() {
         channel.freezeTime();
         stream = new HubConnection(channel, changed -> {}).add(1);
-        new TunnelStream(new StreamChannel(loop, 1, (created, to) -> null), channel.eventLoop()).begin(stream);
+        StreamChannel reader = new StreamChannel(loop, 1, (created, to) -> null);
+        channel.eventLoop().register(reader);
+        // A closed channel discards its input without consuming it, so the test decides what counts as read.
+        reader.close();
+        new TunnelStream(reader, channel.eventLoop()).begin(stream);
         channel.runPendingTasks();
         channel.releaseOutbound();
     }
@@ -85,6 +91,29 @@ final class TunnelWindowTest {
         assertThat(recalled).isGreaterThan(WindowEstimator.MAX_BYTES / 2);
         assertThat(loop.memory().budget().lender().lentBytes()).isZero();
         assertThat(receive(WireStream.INITIAL_WINDOW_BYTES, clockNanos)).isEqualTo(2 * WireStream.INITIAL_WINDOW_BYTES);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, true, false", "true, false, true", "false, true, true"})
+    void recalledCreditCannotBeUsedOnceMemoryHasRunOut(boolean recalled, boolean exhausted, boolean staysOpen)
+            throws Exception {
+        line.run(200, 100, 1);
+        channel.advanceTimeBy(recalled ? WindowEstimator.PAUSE_NANOS : 0, TimeUnit.NANOSECONDS);
+        stream.sweep();
+        stream.owner.connected();
+        ByteBuf otherData = Unpooled.directBuffer(exhausted ? 16 << 20 : 1);
+        try {
+            int bytes = TunnelWriter.MAX_FRAME_BYTES;
+            for (int i = 0; i < 3; i++) {
+                channel.writeInbound(Http2Frames.begin(Unpooled.buffer(), bytes, Http2FrameTypes.DATA, 0, 1)
+                        .writeZero(bytes));
+            }
+        } finally {
+            otherData.release();
+        }
+
+        assertThat(stream.connection.streams().containsKey(1)).isEqualTo(staysOpen);
+        assertThat(channel.isOpen()).isTrue();
     }
 
     @Test
