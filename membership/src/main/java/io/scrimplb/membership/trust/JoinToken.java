@@ -107,7 +107,7 @@ public final class JoinToken {
                         .issue(key, Optional.of(extension)));
         if (der.length > GrantExtension.MAX_CERTIFICATE_BYTES) {
             throw new IllegalArgumentException(
-                    "the token lists too many domains and addresses; use wildcards and networks such as"
+                    "the token has too many domains and addresses; use wildcards and networks such as"
                             + " *.example.com and 10.0.0.0/24");
         }
         return ByteBuffer.allocate(P256.POINT_BYTES + der.length)

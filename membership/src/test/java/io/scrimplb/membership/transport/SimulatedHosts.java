@@ -125,7 +125,11 @@ public final class SimulatedHosts {
 
     /** Replaces {@link NetworkWatch}, which reads the real kernel's tables. */
     record IdleWatch(EventLoop loop, Connections connections, Set<InetAddress> addresses) {
-        void sweep() {}
+        void sweep(boolean overdue) {}
+
+        int sweepsPerCheckWhenAlone() {
+            return 20;
+        }
     }
 
     /** A machine with a firewall and one member. It also serves as that member's event loop. */

@@ -83,7 +83,7 @@ class JoinTokenTest {
                 new Claims(List.of(""), List.of()))) {
             assertThatThrownBy(() -> JoinToken.create(SECRET, Role.BACKEND, claims, UNTIL))
                     .isInstanceOf(IllegalArgumentException.class)
-                    .hasMessageStartingWith("the token lists too many");
+                    .hasMessageStartingWith("the token has");
         }
         for (Instant until : List.of(Instant.MIN, Instant.MAX, Instant.EPOCH.minusSeconds(1))) {
             assertThatThrownBy(() -> JoinToken.create(SECRET, Role.BACKEND, CLAIMS, until))

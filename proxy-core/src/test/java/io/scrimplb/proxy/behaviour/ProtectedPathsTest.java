@@ -653,7 +653,7 @@ class ProtectedPathsTest {
         List<FilterSpec> filters = new ArrayList<>(Collections.nCopies(65, rewrite("/a /b")));
         filters.add(when("paths=" + "/a,".repeat(64), NOBODY));
 
-        assertThat(FilterChain.fault(filters.toArray(FilterSpec[]::new))).contains("exceeds 4096");
+        assertThat(FilterChain.fault(filters.toArray(FilterSpec[]::new))).contains("more than 4096 combinations");
     }
 
     @ParameterizedTest
