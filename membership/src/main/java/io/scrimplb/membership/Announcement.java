@@ -34,8 +34,8 @@ public record Announcement(
     }
 
     /**
-     * Creates an announcement that does not claim to list all of the backend's applications. Load balancers therefore
-     * do not take the absence of an application to mean that it was deliberately removed.
+     * Creates an announcement that is marked as incomplete. Load balancers do not treat unlisted applications as
+     * deliberately removed.
      */
     public Announcement(
             long revision,

@@ -62,15 +62,15 @@ public record ApplicationOptions(
     }
 
     /**
-     * Identifies what an application serves, such as a directory or a Unix socket. A load balancer uses this to detect
-     * that different URLs lead to the same content, so that an access rule on one URL cannot be bypassed through
-     * another.
+     * Identifies the directory or Unix socket that an application serves.
      *
-     * @param id an opaque ID, which is equal for applications with the same content
-     * @param substitutes the files that may be served in place of the requested path, namely the index files and the
-     *     fallback file; at most {@link #MAX_SUBSTITUTES}
-     * @param rewrites how child load balancers rewrite paths on the way to the content, or null if they do not
-     * @param scripts whether the content is a directory in which scripts are run
+     * <p>Two applications may serve the same files under different URLs. The load balancer must know this, or clients
+     * could bypass one application's access rules by using the other.
+     *
+     * @param id an opaque ID, equal for applications with the same content
+     * @param substitutes the index and fallback files; at most {@link #MAX_SUBSTITUTES}
+     * @param rewrites the path rewrites made by child load balancers, or null for none
+     * @param scripts whether the content is a directory with executable scripts
      */
     public record Content(
             String id, List<String> substitutes, @Nullable Rewrites rewrites, boolean scripts) {

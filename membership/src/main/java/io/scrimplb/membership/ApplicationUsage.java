@@ -14,10 +14,7 @@ import java.util.Map;
  */
 public record ApplicationUsage(
         int waiting, long activity, List<OfEndpoint> endpoints, Map<String, VersionState> versions) {
-    /**
-     * Maximum number of concurrent deploys that a load balancer assists for one backend. It assists a deploy by
-     * reporting the state of each version and by probing the endpoints.
-     */
+    /** The maximum number of simultaneous deploys that a load balancer monitors for one backend. */
     public static final int MAX_DEPLOYS = 32;
 
     public ApplicationUsage {

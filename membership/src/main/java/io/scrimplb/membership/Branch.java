@@ -5,15 +5,15 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A summary of the endpoints of one application version. A child load balancer sends these summaries to its parents.
- * Only the healthiest endpoints are included: if any are fit, for example, the others are left out.
+ * Tells parent load balancers how much capacity a child load balancer has for one application version. Only the
+ * healthiest endpoints are counted. For example, with three healthy endpoints and one stopped, the child reports three.
  *
- * @param path the longest chain of load balancers between an endpoint and the child, ending with the child; 1 to 16
- *     names of up to 80 visible characters
- * @param endpoints the number of included endpoints, 1 to 1,000,000
- * @param weight the total weight of the included endpoints, 0 to 1,000,000,000
- * @param state the state of the included endpoints
- * @param tenant the rights of the application's tenant, or null if the application belongs to the child's operator
+ * @param path the longest chain of load balancers from an endpoint up to and including the child; 1 to 16 names of up
+ *     to 80 visible characters
+ * @param endpoints the number of endpoints counted, 1 to 1,000,000
+ * @param weight their total weight, 0 to 1,000,000,000
+ * @param state their health
+ * @param tenant the permissions of the tenant that owns the application, or null if the child's operator owns it
  */
 public record Branch(
         List<String> path,

@@ -99,9 +99,8 @@ public record Claims(List<String> domains, List<PortRange> ports, List<AddressRa
     /**
      * Returns whether an application may take a whole port for raw TCP or UDP.
      *
-     * <p>The application would receive the port's traffic for every domain. A join token that is restricted to certain
-     * domains must therefore list the port explicitly. Ports 80 and 443 are denied to such a token even if it lists
-     * them, because they carry other domains' traffic and certificate challenges.
+     * <p>A token limited to certain domains must list the port explicitly. Such a token never gets port 80 or 443,
+     * which carry other domains' traffic and certificate challenges.
      */
     public boolean allowsWholePort(int port) {
         return allowsPort(port) && (allowsDomain(ANY_DOMAIN) || (namesPorts() && port != 80 && port != 443));

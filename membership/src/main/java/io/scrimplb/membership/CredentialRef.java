@@ -13,10 +13,7 @@ import java.util.regex.Pattern;
  * @param authority the fingerprint of the cluster's CA, as 16 hex digits
  */
 public record CredentialRef(String id, String authority) {
-    /**
-     * A placeholder for when there is no credential to refer to, because the cluster has no secret or no token was
-     * issued to the client in question.
-     */
+    /** Means "no credential", as in a cluster without a secret. */
     public static final CredentialRef NONE = new CredentialRef("", "");
 
     private static final Pattern ID = Pattern.compile("[0-9a-f]{32}");

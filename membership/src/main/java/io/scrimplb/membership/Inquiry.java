@@ -14,17 +14,15 @@ public record Inquiry(long number, Question question, Application application) {
          */
         ADDING,
         /**
-         * Asks for a dry run of removing the application permanently. Paths that had access filters normally stay
-         * blocked after a removal, but the dry run assumes that they are unblocked with {@link #REOPENING}.
+         * Asks what will happen if the application is removed for good, without changing anything. The answer assumes
+         * that other applications may then serve its URLs; see {@link #REOPENING}.
          */
         REMOVING,
         /**
-         * Asks the load balancer to unblock the paths of a removed application. Paths that had access filters stay
-         * blocked after their application disappears, so that an unprotected application cannot serve them. The answer
-         * describes the resulting state.
+         * A protected application's URLs stay blocked after it disappears. This asks the load balancer to free them,
+         * because the application was removed on purpose. The answer describes the resulting state.
          *
-         * <p>If the member no longer has the application's definition, the inquiry carries a placeholder with the same
-         * name; see {@link Application#closed}.
+         * <p>If the sender knows only the application's name, it sends a placeholder; see {@link Application#closed}.
          */
         REOPENING,
         /** Asks whether and where the application is served. */

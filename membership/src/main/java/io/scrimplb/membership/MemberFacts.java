@@ -5,15 +5,11 @@ import java.net.InetAddress;
 import java.util.Optional;
 
 /**
- * A member's permissions, address and credential. These facts come from the authenticated connection, so the member
- * cannot forge them.
+ * What we know about a member from its authenticated connection. The member cannot forge this information.
  *
- * <p>If we reached a tenant's member by connecting to a port on our own machine, its address is left empty. The port
- * might be forwarded elsewhere, so the connection does not prove where the member runs.
- *
- * @param claims the restrictions in the member's certificate. {@link Claims#UNLIMITED} if the member knows the cluster
- *     secret or the cluster is unsecured
- * @param address the connection's remote IP address, or empty if unknown. The address is never IPv4-mapped and has no
+ * @param claims what the member's certificate allows. This is {@link Claims#UNLIMITED} if the member has the cluster
+ *     secret or the cluster has none
+ * @param address the member's IP address, or empty if we cannot be sure of it. It is never IPv4-mapped and has no IPv6
  *     zone
  * @param credential the credential with which the member joined
  */

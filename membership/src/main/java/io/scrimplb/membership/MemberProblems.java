@@ -12,10 +12,8 @@ import java.util.stream.Collectors;
  * The problems that a member reports to the load balancers. The constructor sanitizes and truncates all text.
  *
  * @param problems all problems on the member's machine
- * @param targets for each port that the member has opened to serve a local directory or Unix socket, the path of that
- *     directory or socket
- * @param engineOutage whether the container engine is unresponsive. If so, the member may not know about all its
- *     containers
+ * @param targets the paths of the served directories and Unix sockets, keyed by local port
+ * @param engineOutage whether the container engine is unresponsive, so that some containers may be unknown
  */
 public record MemberProblems(List<Entry> problems, Map<Integer, String> targets, boolean engineOutage) {
     public static final int MAX_PROBLEMS = 20;

@@ -37,11 +37,11 @@ public interface Membership extends MessageSender, AutoCloseable {
      * Announces this member's applications to the load balancers. Does not block. Invalid applications are omitted and
      * reported through {@link MembershipEvents#problemFound}.
      *
-     * <p>Each announcement has a revision number. An announcement with a lower number than the previous one is ignored.
-     * If it has the same number but different content, this method increments the number.
+     * <p>An announcement with an outdated revision number is ignored. If the caller reuses the last number for
+     * different content, the number is incremented automatically.
      *
-     * <p>Load balancers can host applications too, and wait for each other's announcements. A load balancer must
-     * therefore call this method at least once, even if it hosts none.
+     * <p>Load balancers wait for each other's announcements. Each must therefore call this at least once, even if it
+     * has no applications.
      */
     void announce(Announcement announcement);
 

@@ -11,8 +11,8 @@ public final class MembershipException extends Exception {
         /** The cluster port is in use, or this user may not bind it. */
         PORT_TAKEN,
         /**
-         * The bind address does not belong to this machine, or it would expose a cluster that has no secret because it
-         * is a public or wildcard address.
+         * The bind address is not on this machine, or is unsafe. A cluster without a secret must not bind a public or
+         * wildcard address.
          */
         ADDRESS_REFUSED,
         /** Any other cause; see the message. */

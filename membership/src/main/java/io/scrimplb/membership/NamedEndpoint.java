@@ -33,9 +33,8 @@ public record NamedEndpoint(
     public static final int MAX_NAME_CHARS = 100;
 
     /**
-     * The maximum age at which a container counts as new. A load balancer calculates when a container was created from
-     * the age that the backend reports. Only a small age is reliable, because over a longer period the backend's clock
-     * may have been changed or paused.
+     * A container's reported age is trusted only up to ten minutes. Over longer periods, the backend's clock may have
+     * been changed or paused.
      */
     private static final Duration MAX_NEW_AGE = Duration.ofMinutes(10);
 
@@ -69,8 +68,8 @@ public record NamedEndpoint(
         if (createdMillis <= 0 || ageMillis < 0) {
             return new NamedEndpoint(name, host, network, createdMillis, 0, false, closed);
         }
-        // The measured offset between the two clocks includes the network delay, which varies. Truncate it to whole
-        // seconds, so that a repeated announcement normally yields the same time and does not look like a change.
+        // Convert the creation time from the backend's clock to ours. Truncate the offset to whole seconds, so that
+        // network jitter does not change the result with every announcement.
         long observed = createdMillis + (receivedMillis - sentMillis) / 1000 * 1000;
         return new NamedEndpoint(
                 name, host, network, createdMillis, observed, ageMillis <= MAX_NEW_AGE.toMillis(), closed);

@@ -3,15 +3,15 @@ package io.scrimplb.membership;
 import java.util.List;
 
 /**
- * A load balancer's answer to {@link Membership#inquire}. It gives an application's status, or previews the effects of
- * adding or removing the application.
+ * A load balancer's answer to {@link Membership#inquire}. It reports an application's status, or previews the effects
+ * of adding or removing the application.
  *
  * @param number the number of the inquiry
  * @param urls the application's URLs; empty unless the application is being served
  * @param notes one-line notes for the user, including any reasons for a rejection
- * @param takesAway one-line warnings about how the change would affect clients
- * @param letsIn whether the removal would lift the application's old access restrictions, so that endpoints excluded
- *     for having different filters would start to receive requests
+ * @param takesAway one-line warnings about the effects on clients
+ * @param letsIn whether the removal unblocks endpoints with different access filters, such as an endpoint without a
+ *     password
  */
 public record Placement(
         long number, State state, List<String> urls, List<String> notes, List<String> takesAway, boolean letsIn) {

@@ -22,8 +22,8 @@ public interface TunnelPort {
     void accept(BiConsumer<String, Channel> taker);
 
     /**
-     * Returns the ID by which a member is known on tunnel connections. This is its member ID with the first bit
-     * cleared. That bit distinguishes load balancers from backends, which a tunnel handshake does not verify.
+     * Returns the ID by which tunnel connections identify a member. In a normal member ID, one bit marks load
+     * balancers. That bit is cleared here, because the tunnel handshake cannot verify it.
      */
     static String holder(Member member) {
         if (member.role() == Role.BACKEND) {

@@ -242,9 +242,8 @@ final class BackgroundTrials implements VersionProbes {
 
     private void eject(Upstream upstream, Endpoint endpoint, EjectionReason reason) {
         EndpointHealth health = endpoint.state().health();
-        // Eject the endpoint only if enough others can take its traffic. Normally this includes the endpoints of
-        // standby versions, to which the proxy can fail over. It never fails over because of error responses, so for
-        // ERRORS only the serving versions count.
+        // Eject the endpoint only if enough others remain to take its traffic. Error responses do not trigger a
+        // failover, so standby endpoints are not counted when we eject for errors.
         List<Endpoint> others = reason == EjectionReason.ERRORS ? upstream.admitted() : upstream.endpoints();
         List<EndpointHealth> all = others.stream()
                 .filter(one -> one.weight() > 0)
@@ -296,9 +295,8 @@ final class BackgroundTrials implements VersionProbes {
                     } else {
                         ejection.trialFailed(loop.now());
                         if (result.kind() == CheckResult.Kind.REFUSED && !reason.unreachable()) {
-                            // The endpoint was ejected for another reason, but now it refuses connections, so the
-                            // application has exited. Record that too, so that the application must pass a health check
-                            // after it restarts.
+                            // A refused connection means that the application has exited. Record this to require a
+                            // health check after the restart.
                             trials.failed(upstream, endpoint, Outcome.REFUSED, loop.now());
                         }
                     }

@@ -113,8 +113,8 @@ final class CompiledRoutes {
         for (String host : differentHosts(wanted, routes)) {
             hosts.put(host, new ArrayList<>(1));
         }
-        // Treat hosts with invalid routes as changed. The compiled routes of an unchanged host can be reused by other
-        // hosts, which must not happen when some of those routes failed to compile.
+        // Always recompile hosts that had invalid routes. Their route tables are incomplete and must not be reused for
+        // other hosts.
         problems.keySet().forEach(host -> hosts.computeIfAbsent(host, name -> new ArrayList<>(1)));
         Set<String> changedListeners = listenersOnlyOneHas(httpListeners);
         if (!changedUpstreams.isEmpty() || !changedListeners.isEmpty()) {
@@ -158,9 +158,8 @@ final class CompiledRoutes {
         Map<String, List<RouteSpec>> added = new HashMap<>();
         int old = start;
         int now = start;
-        // Walk through both lists, skipping equal routes. Once a host has had a mismatch, collect all its remaining
-        // routes for the comparison below. This works for lists in any order, but is fastest if they are sorted by
-        // host.
+        // Walk through the old and new routes side by side, and collect the differences for each host. This is fastest
+        // if both lists are sorted by host, but does not require it.
         while (old < beforeEnd && now < afterEnd) {
             RouteSpec route = before.get(old);
             if (Objects.equals(route, after.get(now))

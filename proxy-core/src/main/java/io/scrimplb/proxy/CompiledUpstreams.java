@@ -45,8 +45,8 @@ final class CompiledUpstreams {
     private final Map<String, Upstream> byName;
 
     /**
-     * Maps an upstream's name to a spec object that we have already compared with the compiled spec and found equal. If
-     * the next update passes that same object, as it usually does, the slow {@code equals} call can be skipped.
+     * The last spec object seen for each upstream name. If an update passes the same object again, we know without a
+     * slow {@code equals} call that nothing changed.
      */
     private final Map<String, UpstreamSpec> equalSpecs;
 

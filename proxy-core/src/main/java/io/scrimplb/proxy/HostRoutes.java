@@ -37,10 +37,7 @@ record HostRoutes(List<RouteSpec> routes) implements Comparable<HostRoutes> {
         return other instanceof HostRoutes that && compareTo(that) == 0;
     }
 
-    /**
-     * Hashes the routes by their upstream names alone. Two route lists rarely differ only in their paths, so leaving
-     * the paths out causes few collisions.
-     */
+    /** Hashes only the upstream names. Ignoring the paths rarely causes a collision. */
     @Override
     public int hashCode() {
         int hash = routes.size();

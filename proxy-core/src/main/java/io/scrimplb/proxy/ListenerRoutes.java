@@ -86,11 +86,10 @@ final class ListenerRoutes {
     }
 
     /**
-     * Finds unchanged hosts whose compiled routes the changed hosts might be able to share. For example, a domain that
-     * was just added to an application usually has the same routes as its other domains. To save time, only hosts that
-     * have an application in common with a changed host are considered.
+     * Finds existing hosts whose compiled routes can be shared with the changed hosts. For example, a newly added
+     * www.example.com usually has the same routes as example.com.
      *
-     * @return a map from a set of routes to an unchanged host that has them
+     * @return a map from a set of routes to a host that already has those routes
      */
     private Map<HostRoutes, String> models(
             Set<String> changed,

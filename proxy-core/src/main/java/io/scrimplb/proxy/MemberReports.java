@@ -158,9 +158,8 @@ public final class MemberReports {
     }
 
     /**
-     * Tests whether a member's standby endpoints accept connections. They have weight 0 and get no regular traffic, so
-     * a fault would otherwise go unnoticed. An endpoint is skipped if an earlier connection to it succeeded. The
-     * results appear later in {@link #usage}.
+     * Probes a member's standby endpoints (weight 0), which get no regular traffic to reveal faults. Endpoints that
+     * have already accepted a connection are skipped. The results appear later in {@link #usage}.
      *
      * @param upstreams the names of the upstreams to test, without the tenant qualifier
      */
@@ -215,11 +214,10 @@ public final class MemberReports {
     }
 
     /**
-     * Counts the requests in flight to a member's draining endpoints. If the member itself is leaving the cluster, all
-     * its endpoints count as draining. The result omits endpoints that have finished draining, meaning that they have
-     * no requests and will get no more.
+     * Counts the unfinished requests on each of a member's draining endpoints. If the member is leaving the cluster,
+     * all its endpoints count as draining. The result omits endpoints that have finished draining.
      *
-     * @param answer called once on an event loop, unless the proxy is closed first; must not block
+     * @param answer called once on an event loop, unless the proxy closes first; must not block
      */
     public void remainingWork(String member, Consumer<RemainingWork> answer) {
         // Wait for every event loop to finish its current task before counting. A loop may have picked the endpoint

@@ -177,14 +177,13 @@ public final class ProxyEngine implements ProxyServer {
 
         List<ServerCertificate> removed = compiled.tls().removed(next.tls());
         Snapshot snapshot = next.snapshot(handles, trust, leaving(handles.keySet()));
-        // Members report changes such as draining at any time, and each report is applied to 'compiled'. Switch that
-        // field first and then replay the earlier reports, so that none is missed. Do both before publishing the
-        // snapshot, or requests could reach a draining endpoint.
+        // A draining backend must not get traffic through its new endpoints, so mark those endpoints before switching
+        // routes. Set 'compiled' first, so that a drain that starts right now also sees the new endpoints.
         compiled = next;
         members.applyTo(next);
         if (current.getAndSet(snapshot).certificates().hasChallenges()) {
-            // While a certificate challenge is pending, even banned addresses may connect, so that a ban cannot block
-            // the CA. The previous snapshot had such a challenge, so disconnect any banned clients that got in.
+            // Bans are relaxed during a certificate challenge, to avoid blocking the CA. Disconnect any banned clients
+            // that got in.
             bannedConnections.disconnect();
         }
         rates().use(next.rateLimits());
@@ -211,11 +210,9 @@ public final class ProxyEngine implements ProxyServer {
     }
 
     /**
-     * Finds the listeners that are no longer configured but may still have open connections.
+     * Maps each removed listener to the previous routing snapshot, so that its open connections keep working.
      *
      * @param staying the listeners in the new configuration
-     * @return the listeners found, each mapped to the previous routing snapshot so that its connections can keep their
-     *     routes
      */
     private Map<ListenerHandle, Snapshot> leaving(Set<ListenerHandle> staying) {
         Snapshot before = context.snapshot();
@@ -231,8 +228,8 @@ public final class ProxyEngine implements ProxyServer {
     }
 
     /**
-     * Chooses the settings for a socket that stays open while its listener moves to another port. Returns the new
-     * settings ({@code wanted}), unless they are for a different type of listener, such as TCP instead of HTTP.
+     * Returns the settings for a listener's old socket, which stays open briefly after the listener moves to another
+     * address. The socket gets the new settings if possible, but cannot change its type, for example from HTTP to TCP.
      */
     private static ListenerSpec asOpened(ListenerSpec wanted, ListenerSpec open) {
         return wanted.getClass() == open.getClass() ? wanted : open;
@@ -412,11 +409,10 @@ public final class ProxyEngine implements ProxyServer {
     }
 
     /**
-     * Sets the time at which the routes expire. Once they have expired, new requests and TCP sessions wait until
-     * another call extends the time. If this method is never called, routes never expire.
+     * Declares the current routes valid until the given time. After that time, new requests and TCP sessions wait for
+     * the next call. By default, routes never expire.
      *
-     * <p>Call this method periodically. If the process is then paused for a long time, the routes expire, which keeps
-     * the proxy from using outdated routes when it resumes.
+     * <p>Call this periodically, so that a process that was suspended does not resume with outdated routes.
      *
      * @param nanos the expiry time, as a {@link System#nanoTime()} value
      */

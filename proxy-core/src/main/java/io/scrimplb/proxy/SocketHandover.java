@@ -55,9 +55,8 @@ public final class SocketHandover {
     }
 
     /**
-     * Starts handing the listening sockets over to a new process, and returns their file descriptors for the caller to
-     * send to it. The sockets are marked as shared, so that they remain usable in the new process when this process
-     * closes its listeners.
+     * Returns the file descriptors of the listening sockets, for sending to a new process. From now on, closing our
+     * listeners leaves the sockets usable in the new process.
      */
     public Map<ListenAddress, List<Integer>> offer() {
         synchronized (lock) {
@@ -172,9 +171,8 @@ public final class SocketHandover {
     /**
      * Starts reading the UDP ports, continuing where the previous proxy stopped.
      *
-     * @param before the state that {@link #handOver} returned in the previous proxy, or an empty map if none is
-     *     available, for example because that proxy died. The previous proxy still owns its file descriptors, so the
-     *     caller must pass duplicates of them
+     * @param before the result of the previous proxy's {@link #handOver}, or an empty map if unavailable. The caller
+     *     must duplicate the file descriptors, because the previous proxy owns the originals
      */
     public void takeOver(Map<InetSocketAddress, DatagramState> before) {
         synchronized (lock) {

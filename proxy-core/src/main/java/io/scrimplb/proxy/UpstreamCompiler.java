@@ -44,8 +44,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class UpstreamCompiler {
     /**
-     * Traffic to a new endpoint is ramped up slowly only if at least this many other endpoints are working. A lone
-     * endpoint may be overloaded and need relief, so in that case the new one gets its full share at once.
+     * Slow start requires at least two other working endpoints. A single endpoint may be overloaded and need immediate
+     * help from the new one.
      */
     private static final int OTHERS_FOR_SLOW_START = 2;
 
@@ -105,8 +105,8 @@ final class UpstreamCompiler {
         // one set of counters.
         Map<String, EndpointCounters> counters = new HashMap<>();
         if (before != null) {
-            // Always carry over the endpoints' counters. Carry over the rest of their state only if the connection
-            // settings are unchanged, because it includes pooled connections that were opened with the old settings.
+            // Reuse the existing endpoints and their pooled connections, unless connection settings such as TLS have
+            // changed. Keep the traffic statistics in either case.
             boolean same = before.connection().equals(wanted.connection());
             for (Endpoint endpoint : before.endpoints()) {
                 if (same) {
@@ -121,9 +121,9 @@ final class UpstreamCompiler {
         int levelsBelow = 0;
         for (EndpointSpec spec : specs) {
             EndpointKey key = new EndpointKey(name, spec.address(), spec.member());
-            // Local directories and Unix sockets are registered under an address. Look the address up only if the
-            // endpoint is declared to be one of those. Otherwise, an ordinary endpoint could announce the same address
-            // and reach another application's files.
+            // Each local directory or Unix socket has an internal address. An attacker could announce that address as
+            // an ordinary endpoint to read another site's files. So look up the address only for endpoints that are
+            // declared as local content.
             LocalEndpoint own =
                     spec.content().isPresent() ? local.find(spec.address()).orElse(null) : null;
             Endpoint old = known.get(key);
@@ -204,10 +204,8 @@ final class UpstreamCompiler {
     }
 
     /**
-     * Returns the ramp-up schedule for newly added endpoints, or null to give them full traffic at once.
-     *
-     * <p>There is no ramp-up if the upstream itself was created only recently, for example after a proxy restart. The
-     * proxy is then still discovering the endpoints, and cannot tell which of them have really just started.
+     * Returns the ramp-up schedule for new endpoints, or null to give them full traffic at once. There is no ramp-up
+     * just after a proxy restart, when every endpoint looks new.
      */
     private static @Nullable SlowStart slowStart(UpstreamSpec wanted, @Nullable Upstream before, long now) {
         long length = wanted.health().slowStart().toNanos();

@@ -9,13 +9,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The traffic that the proxy is sending to one application on one cluster member.
+ * The proxy's traffic to one application on one cluster member.
  *
  * @param upstream the full name of the application's upstream
- * @param waiting the number of requests and sessions in the application's queue. Reported as 0 if all of this member's
- *     endpoints are out of service, since the member would receive none of them
- * @param activity a counter that grows whenever a request to the member's endpoints starts or ends; compare two
- *     readings to tell whether there was traffic in between
+ * @param waiting the number of queued requests and sessions, or 0 if this member has no endpoint in service
+ * @param activity a counter that grows whenever a request starts or ends; compare two readings to detect traffic
  */
 public record UpstreamUsage(String upstream, int waiting, long activity, List<OfEndpoint> endpoints) {
     public UpstreamUsage {
@@ -23,8 +21,8 @@ public record UpstreamUsage(String upstream, int waiting, long activity, List<Of
     }
 
     /**
-     * Tells whether an endpoint is one of those chosen to serve its application. Pausing the application or putting it
-     * to sleep does not change that choice, so an endpoint can be {@code SERVING} while requests are held back.
+     * An endpoint's role in serving its application. An endpoint remains {@code SERVING} while the application is
+     * paused or asleep.
      */
     public enum Role {
         SERVING,
@@ -76,8 +74,8 @@ public record UpstreamUsage(String upstream, int waiting, long activity, List<Of
                 && !health.ejection().isEjected()
                 && !health.has(EndpointFact.UNHEALTHY)
                 && !health.has(EndpointFact.UNCHECKED);
-        // inFlight counts both ordinary requests and streams, so the number of requests is inFlight minus streams. Read
-        // inFlight first, so that a stream ending between the two reads cannot make the result too low.
+        // Read inFlight before streams. Otherwise, a stream ending between the two reads could make us undercount the
+        // requests.
         int inFlight = state.inFlight();
         int streams = Math.min(inFlight, state.streams());
         return new OfEndpoint(endpoint.name(), role, works, inFlight - streams, streams);

@@ -90,9 +90,8 @@ public final class SeedPublisher implements AutoCloseable {
     private int failuresInARow;
     private int repeats;
     /**
-     * Whether the seed store seems to be losing writes. Set when our address is still missing from the store after we
-     * have written it several times. While this is set, a write counts as successful only once the address has been
-     * read back.
+     * Whether our address is still missing from the seed list after several apparently successful writes. While this is
+     * true, we read the list back after every write.
      */
     private boolean unseen;
 
@@ -223,8 +222,8 @@ public final class SeedPublisher implements AutoCloseable {
         }
         if (wiped && !unseen && repeats < MAX_REPEATS) {
             repeats++;
-            // Write the address again. Count this as a second attempt, because push() may skip reading the address back
-            // after a first attempt.
+            // Our address is missing from the seed list, so write it again. Pass attempt number 2, because push() may
+            // skip verifying a first attempt.
             time.timer().after(Duration.ZERO, () -> push(2));
             return;
         }

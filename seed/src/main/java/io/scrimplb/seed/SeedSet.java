@@ -131,12 +131,10 @@ public final class SeedSet {
     }
 
     /**
-     * Returns a copy with this load balancer's entry added or refreshed, and without the entries that were last
-     * refreshed more than {@code pruneAfter} ago.
+     * Returns a copy with our entry refreshed and entries older than {@code pruneAfter} removed.
      *
-     * <p>An entry without a valid timestamp never expires, because it may come from the earlier implementation of
-     * Scrimp LB, which writes none. A timestamp in the future is reset to {@code now}, so that a wrong clock cannot
-     * keep an entry alive for years.
+     * <p>Entries without a valid timestamp never expire, for compatibility with the original Scrimp LB. Future
+     * timestamps are reset to {@code now}, to guard against wrong clocks.
      */
     public SeedSet merge(Seed own, Instant now, Duration pruneAfter) {
         ObjectNode merged = root.deepCopy();

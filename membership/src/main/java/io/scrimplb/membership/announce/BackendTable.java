@@ -41,8 +41,7 @@ public final class BackendTable {
     /**
      * What this load balancer knows about a backend.
      *
-     * @param facts the backend's address, credential and permissions, as verified on its connection to us. Until it
-     *     connects, they come from another load balancer that has verified them
+     * @param facts the backend's address, credential and permissions, verified by us or by another load balancer
      */
     public record Known(Announcement announcement, MemberFacts facts) {}
 
@@ -149,9 +148,8 @@ public final class BackendTable {
     }
 
     /**
-     * Returns whether to process a message from a backend. The caller must drop the message if the backend is unknown
-     * or over its rate limit. In the latter case, this method schedules a request for the backend's announcement,
-     * because the dropped message may have contained it.
+     * Returns false if a message must be dropped because its sender is unknown or over the rate limit. A rate-limited
+     * backend is later asked to resend its announcement.
      */
     public boolean allowsMessage(String id, long now) {
         Backend backend = backends.get(id);
@@ -267,9 +265,9 @@ public final class BackendTable {
     /**
      * Handles a backend's confirmation that its announcement has not changed.
      *
-     * @param facts the backend's verified address, credential and permissions. These come from its connection, so they
-     *     can change while the announcement stays the same
-     * @return the backend's updated entry if {@code facts} changed it, otherwise empty
+     * @param facts the backend's verified address, credential and permissions, which can change independently of the
+     *     announcement
+     * @return the backend's updated entry, or empty if nothing changed
      */
     public Optional<Known> unchanged(String id, long revision, MemberFacts facts, long now) {
         Backend backend = backends.get(id);

@@ -26,17 +26,14 @@ final class OwnCondition {
     static final long REPEAT_MILLIS = 10_000;
 
     /**
-     * Replaces {@code REPEAT_MILLIS} once all applications have been ready for a while. It must be less than 30
-     * seconds, because load balancers ignore a load report older than that.
+     * Once all applications have been ready for a while, we repeat our status only every 25 seconds. Keep this below 30
+     * seconds, after which load balancers consider the reported load outdated.
      */
     static final long SETTLED_REPEAT_MILLIS = 25_000;
 
     private static final long SETTLE_MILLIS = 20_000;
 
-    /**
-     * The smallest change in CPU or memory utilization (on a scale of 0 to 1) that is reported to the load balancers
-     * without waiting for the next periodic message.
-     */
+    /** A change of five percentage points in CPU or memory use triggers an early report to the load balancers. */
     private static final double NOTABLE = 0.05;
 
     private static final long NEVER = Long.MAX_VALUE;
@@ -106,8 +103,8 @@ final class OwnCondition {
     }
 
     /**
-     * Returns a message with the current condition if this backend is asking the load balancers to drain or hold its
-     * traffic. Otherwise, returns empty.
+     * Returns a status message if this backend is asking the load balancers to drain or pause its traffic. Otherwise,
+     * returns empty.
      */
     Optional<WireMessage> whileAsking() {
         return current.drain().isPresent() ? next() : Optional.empty();

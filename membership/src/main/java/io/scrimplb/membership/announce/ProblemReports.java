@@ -79,7 +79,7 @@ final class ProblemReports {
                 .min();
     }
 
-    /** Returns the backend's entry. If there is none, creates one, or returns null if {@code problems} is empty. */
+    /** Returns the backend's entry, creating one only if there are problems to record. */
     private @Nullable Entry entry(String id, List<String> problems) {
         return problems.isEmpty() ? entries.get(id) : entries.computeIfAbsent(id, added -> new Entry());
     }

@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class BoundedFragments extends FRAG2 {
     /**
-     * The maximum fragment size. It equals the size limit for messages from members with a join token, so that those
-     * messages never need to be fragmented. It must stay below 64,000 bytes, the most that JGroups sends in one batch.
+     * Messages above this size are split into fragments. Keep it below 64,000 bytes, the most that JGroups sends in one
+     * batch.
      */
     static final int FRAGMENT_BYTES = WireLimits.TOKEN_MESSAGE_BYTES;
     /** Number of fragments in the largest message, plus one spare. */
@@ -75,9 +75,8 @@ final class BoundedFragments extends FRAG2 {
         }
         Map<Long, FragEntry> incomplete = fragment_list.get(sender);
         if (incomplete != null && incomplete.size() >= MAX_INCOMPLETE && !incomplete.containsKey(header.id)) {
-            // The sender has too many incomplete messages, so discard them to make room for the new one. Fragments are
-            // delivered in order, so a fragment that was skipped will not arrive later. Such gaps typically come from
-            // fragments that we refused before the sender had joined the cluster.
+            // This sender has too many incomplete messages, so discard them. Fragments are delivered in order, which
+            // means that the missing ones are lost for good.
             refused.increment();
             clearFragmentsFor(sender);
         }

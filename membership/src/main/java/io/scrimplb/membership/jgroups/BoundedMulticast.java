@@ -26,9 +26,8 @@ final class BoundedMulticast extends NAKACK2 {
     private static final int HEADER_BYTES = 128;
 
     /**
-     * How many times the periodic retransmission task runs after a message is sent, before it goes idle. A receiver
-     * notices that it has missed the last message only when this task broadcasts the latest sequence number. JGroups
-     * skips that broadcast on the first run, so several are needed.
+     * The retransmission task runs four more times after traffic stops. JGroups needs these runs to announce our last
+     * sequence number, which lets receivers detect a lost final message.
      */
     private static final int RUNS = 4;
 

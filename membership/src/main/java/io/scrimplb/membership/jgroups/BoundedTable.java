@@ -26,9 +26,8 @@ final class BoundedTable extends Table<Message> {
     static final long WAITING_BYTES = 8L * 1024 * 1024;
 
     /**
-     * The buffer limit for each sender that joined with a token. It is small because there may be many of them: 500
-     * take at most 32 MB. A small buffer is enough, since they retransmit one message at a time and do not multicast
-     * application data.
+     * Maximum size of the out-of-order messages buffered for a member that joined with a token. It is small so that 500
+     * such members need only 32 MB in total.
      */
     static final long TOKEN_WAITING_BYTES = 64L * 1024;
 
@@ -68,9 +67,8 @@ final class BoundedTable extends Table<Message> {
                 refused.increment();
                 return false;
             }
-            // JGroups passes resizes=false when it has already called resize() for a whole batch. Our resize() ignores
-            // that call if the batch reaches beyond WINDOW, so pass true to make sure that there is room for this
-            // message.
+            // Always pass true, which makes the table grow if needed. JGroups tries to reserve space for a whole batch
+            // in advance, but our resize() ignores oversized requests.
             boolean added = super._add(seqno, element, true, filter);
             if (added) {
                 waitingBytes += weight;

@@ -122,10 +122,8 @@ final class BoundedUnicast extends UNICAST3 {
     @Override
     protected void handleDataReceived(Address sender, long seqno, short connection, boolean first, Message message) {
         retransmits.wake(timer);
-        // getReceiverEntry() returns null until a connection's first message has arrived. JGroups buffers the later
-        // messages in the meantime, so drop any that would make that buffer too large.
-        // Whenever it returns null, getReceiverEntry() also asks the sender to resend the first message. These requests
-        // are rate-limited, so calling it both here and in the superclass does no harm.
+        // Until a sender's first message arrives, JGroups buffers all later ones. Drop messages if that buffer gets too
+        // large.
         if (getReceiverEntry(sender, seqno, first, connection, message.dest()) != null) {
             early.remove(sender);
         } else if (!entersEarly(sender, message)) {
@@ -186,8 +184,8 @@ final class BoundedUnicast extends UNICAST3 {
     }
 
     /**
-     * Tries to reserve send buffer space for a message, and returns false if a limit would be exceeded. The limits are
-     * waived if the recipient has no unacknowledged messages, so that slow members cannot block it.
+     * Reserves send buffer space for a message, or returns false if there is no room. Every recipient is allowed at
+     * least one message in flight, so slow members cannot starve the others.
      */
     private boolean reserve(Address to, long weight) {
         if (total.get() + weight > ALL_UNACKNOWLEDGED_BYTES) {

@@ -38,9 +38,8 @@ final class BoundedViews extends GMS {
      */
     static final long MAX_STEP = 1_000_000;
     /**
-     * The highest view id that a member accepts on first joining, when it has no earlier id to compare with. View ids
-     * must keep increasing, so a forged id near the top of the range would block later views. Genuine ids stay far
-     * below this limit.
+     * The highest view id that we accept when first joining a cluster. Each membership change needs a higher id. By
+     * forging an id near {@code Long.MAX_VALUE}, an attacker could therefore block all further changes.
      */
     private static final long MAX_FIRST = 1L << 48;
 
@@ -150,15 +149,14 @@ final class BoundedViews extends GMS {
     }
 
     /**
-     * Returns whether a view id is close enough to the current one to be accepted from a member that has only a join
-     * token. Such a member is not fully trusted, and could block all later views by sending a huge id.
+     * Returns whether a view id is close enough to the current one to be believable. Ids must always increase, so
+     * accepting a huge forged id could block all future membership changes.
      */
     private boolean isWithinReach(GmsHeader header, long id) {
         return switch (header.getType()) {
             case GmsHeader.VIEW -> rules.near(id, view);
             case GmsHeader.INSTALL_MERGE_VIEW -> rules.withinOneMerge(id, view);
-            // The view in a merge response is only input for the merge, and MergeSteps caps its id before using it. So
-            // even a huge id is harmless here.
+            // No check is needed here, because MergeSteps applies its own limit to the view id.
             case GmsHeader.MERGE_RSP -> true;
             default -> false;
         };

@@ -1,17 +1,15 @@
 package io.scrimplb.membership.jgroups;
 
 /**
- * The timing of failure detection and partition merging, in milliseconds. All values grow once the cluster has more
+ * The timeouts and intervals for detecting failed members and network partitions. They get longer in clusters of more
  * than {@value #FULL_SPEED_MEMBERS} members.
  *
- * @param loadBalancerWaitsMillis the heartbeat timeout used by load balancers
- * @param backendWaitsMillis the heartbeat timeout used by backends. It is longer, to avoid needless reconnects
- * @param heartbeatMillis a connection to a member outside the current view is pinged after being idle for 1.5 times
- *     this value
- * @param timeoutMillis how long a connection may stay silent, despite a ping, before it is closed
- * @param minReportMillis the minimum interval between reports to other partitions
- * @param maxReportMillis despite its name, the average interval between those reports. JGroups varies the interval
- *     randomly by up to 50%
+ * @param loadBalancerWaitsMillis how long a load balancer waits for the answer to a heartbeat
+ * @param backendWaitsMillis how long a backend waits. This is longer, to avoid needless reconnects
+ * @param heartbeatMillis the time between heartbeats
+ * @param timeoutMillis how long a connection may stay silent, despite pings, before we close it
+ * @param minReportMillis the minimum time between attempts to contact other partitions
+ * @param maxReportMillis despite its name, the average time between those attempts
  */
 record ClusterIntervals(
         long loadBalancerWaitsMillis,
@@ -29,8 +27,8 @@ record ClusterIntervals(
     private static final long MAX_REPORT_MILLIS = 2_000;
 
     /**
-     * Beyond {@code FULL_SPEED_MEMBERS}, most intervals grow by their base value for every this many members. The
-     * number is chosen so that they are five times as long with 100 members as with 25.
+     * Controls how fast the intervals grow with the cluster size. Most intervals are five times as long with 100
+     * members as with 25.
      */
     private static final double MEMBERS_PER_STEP = 18.75;
 

@@ -22,13 +22,11 @@ import org.jgroups.util.MessageBatch;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Detects failed members. A member is suspected when it misses heartbeats or its connection breaks, and remains
- * suspected until it sends a message or leaves the cluster. JGroups double-checks a suspect before removing it from the
- * cluster. This class notifies its listener without waiting for that check, so that traffic can be rerouted early.
+ * Detects failed members from missed heartbeats and broken connections. To reroute traffic early, the listener is
+ * notified before JGroups has confirmed the failure. Any message from a suspected member clears the suspicion.
  *
- * <p>{@link HeartbeatPartners} selects which pairs of members monitor each other. When a pair has no other traffic, one
- * member sends a heartbeat and the other replies. Heartbeats are handled on the event loop, to avoid waking other
- * threads.
+ * <p>{@link HeartbeatPartners} decides who monitors whom. Heartbeats are sent only on idle links and are handled on the
+ * event loop.
  */
 final class FailureDetector extends FailureDetection {
     private static final short VERIFY_ID = ClassConfigurator.getProtocolId(VERIFY_SUSPECT2.class);
@@ -86,8 +84,8 @@ final class FailureDetector extends FailureDetection {
             View view = event.arg();
             everybody = List.copyOf(view.getMembers());
             intervals = ClusterIntervals.of(view.size());
-            // Stop suspecting the members that have left the cluster, but do not notify the listener. It has not seen
-            // the new view yet, so it would take the end of a suspicion to mean that the member had recovered.
+            // Drop departed members from the suspects silently, so that the listener does not think they have
+            // recovered.
             suspects.retainAll(view.getMembers());
         }
         return super.down(event);
@@ -197,11 +195,9 @@ final class FailureDetector extends FailureDetection {
     }
 
     /**
-     * Returns whether we are a backend and the message is a liveness check from a backend outside our cluster view.
-     * Such a check must be ignored.
-     *
-     * <p>The sender has lost contact with its load balancers. Its outdated view still lists us, so it expects us to
-     * take over as its coordinator, which we will not do. If we answered, it would keep waiting for that forever.
+     * Returns whether this is an "are you alive?" message from a backend that has been dropped from the cluster. Other
+     * backends must ignore such messages. A reply leaves the sender waiting forever for the replying backend to become
+     * coordinator.
      */
     private boolean isVerificationByOutsider(Message message) {
         return message.getHeader(VERIFY_ID) != null

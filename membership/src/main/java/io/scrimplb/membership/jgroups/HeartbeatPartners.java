@@ -35,9 +35,9 @@ final class HeartbeatPartners {
     }
 
     /**
-     * Returns the members that exchange heartbeats with everyone. This includes every load balancer, even one that is
-     * suspected of failure, so that its recovery is noticed. If there is no unsuspected load balancer, backends are
-     * added in order, up to and including the first unsuspected one.
+     * Returns the members that exchange heartbeats with the whole cluster. Normally, only the load balancers do this.
+     * If they all seem to be down, the first backend joins in. If that backend seems down too, the second joins in, and
+     * so on.
      *
      * @param members all members, in view order
      */

@@ -438,11 +438,10 @@ public final class JGroupsMembership implements Membership {
     }
 
     /**
-     * Returns whether this member should poll the seed addresses frequently in order to find a load balancer.
+     * Returns whether this member has no load balancer to talk to and should keep searching for one.
      *
-     * <p>A load balancer does so while it is the only one in the cluster view. A backend does so when the view has
-     * none, or when all of them are suspected of having failed. It cannot wait for them to be removed from the view,
-     * because with every load balancer down, a new view may never arrive.
+     * <p>If all load balancers crash, they may stay in the member list indefinitely. A backend therefore counts only
+     * those that still respond.
      */
     private boolean searches() {
         ClusterView view = dispatcher.view();

@@ -69,8 +69,8 @@ final class MembershipDispatcher implements Receiver, AutoCloseable {
     private final Set<String> withDroppedMessages = ConcurrentHashMap.newKeySet();
 
     /**
-     * The IDs of members that have reconnected, and whose new connection is still waiting to be processed. If such a
-     * member reconnects again, no second task is queued.
+     * The IDs of members with a pending "reconnected" task. Prevents duplicate tasks when a member reconnects
+     * repeatedly.
      */
     private final Set<String> reconnected = ConcurrentHashMap.newKeySet();
 

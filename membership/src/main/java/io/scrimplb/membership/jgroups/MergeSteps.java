@@ -68,8 +68,8 @@ final class MergeSteps extends Merger {
         if (chosen != null && MemberAddress.isLoadBalancer(chosen)) {
             return chosen;
         }
-        // Each partition has its own membership view, and JGroups cancels the merge unless the leader created one of
-        // those views. Look for a load balancer that did.
+        // Prefer a load balancer as the leader. JGroups requires the leader to be the coordinator of one of the
+        // partitions being merged.
         return views.values().stream()
                 .map(View::getCreator)
                 .filter(creator -> views.containsKey(creator) && MemberAddress.isLoadBalancer(creator))
@@ -78,11 +78,8 @@ final class MergeSteps extends Merger {
     }
 
     /**
-     * Reports this member's view to the merge leader, with an ID one higher than any that this member has seen.
-     *
-     * <p>The leader gives the merged view an ID above all those reported. If a member joins or leaves in the meantime,
-     * this partition creates a view of its own with its next ID. Reporting that ID in advance keeps the two views from
-     * having the same ID.
+     * Sends our member list to the leader after a network split heals. We add one to the list's version number (view
+     * ID). This leaves a number free in case a member joins or leaves during the merge.
      */
     @Override
     protected void sendMergeResponse(Address leader, View view, Digest digest, MergeId merge) {
@@ -94,9 +91,8 @@ final class MergeSteps extends Merger {
     }
 
     /**
-     * Distributes the merged membership view. It is sent to each partition's coordinator, which normally forwards it
-     * within the partition. However, members do not accept views from a coordinator that has only a join token, so in
-     * such a partition the view is sent to every member.
+     * Distributes the new member list after a network split heals. Normally, one coordinator on each side of the split
+     * passes the list on. If we do not fully trust a coordinator, we send the list directly to everyone on its side.
      */
     @Override
     protected void sendMergeView(Collection<Address> coordinators, MergeData merged, MergeId merge) {
@@ -115,9 +111,8 @@ final class MergeSteps extends Merger {
     }
 
     /**
-     * Installs the merged view, and forwards it only if this member answered the merge leader on behalf of other
-     * members. Stock JGroups always forwards it, since only coordinators receive it. Here ordinary backends may receive
-     * it too, and if each forwarded it, they would all open connections to one another.
+     * Adopts the new member list after a network split heals. Unlike in standard JGroups, ordinary members do not
+     * forward the list. This spares every backend from connecting to all the others.
      */
     @Override
     public void handleMergeView(MergeData merged, MergeId merge) {

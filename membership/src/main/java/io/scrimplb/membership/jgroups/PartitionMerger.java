@@ -29,17 +29,11 @@ import org.jgroups.util.TimeScheduler;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A faster and cheaper version of MERGE3, the JGroups protocol that merges partitions.
+ * Reunites the cluster after a network partition, faster and with less traffic than JGroups' standard MERGE3.
  *
- * <p>Members detect partitions by periodically reporting their views to each other. MERGE3 runs an expensive discovery
- * before each report. This version skips that, and reports directly to the seeds, the load balancers and the
- * coordinator. It also reacts immediately to a report from another partition.
- *
- * <p>Once the cluster is stable, reports within the view slow down to one a minute. Reports to addresses outside the
- * view do not slow down.
- *
- * <p>A coordinator normally represents its members in a merge. If a member has been left behind in an old view, no
- * coordinator represents it, so the next merge contacts it directly.
+ * <p>Members detect a partition by exchanging their member lists, which JGroups calls views. MERGE3 finds the
+ * recipients through a costly discovery step. This class sends directly to the seeds, the load balancers and the
+ * coordinator.
  */
 final class PartitionMerger extends MERGE3 {
     /** How long to wait for replies before comparing views. */
@@ -50,8 +44,8 @@ final class PartitionMerger extends MERGE3 {
      */
     private static final long PAUSE_MILLIS = 1_000;
     /**
-     * When a member reports a view with members that we do not know, we contact at most this many of them. Otherwise,
-     * an attacker with a join token could make us connect to any number of forged addresses.
+     * Maximum number of unknown members to contact per reported view. This limits the damage from a view full of forged
+     * addresses.
      */
     private static final int MAX_CONTACTED = 32;
 
@@ -70,9 +64,9 @@ final class PartitionMerger extends MERGE3 {
     private final AtomicLong lastAnswer = longAgo();
     private final AtomicLong lastIntroduction = longAgo();
     /**
-     * When a report from a member with a join token last made us contact another partition's coordinator. Such contacts
-     * are rate-limited. Fully trusted members have their own limit, {@code lastIntroduction}, so that token holders
-     * cannot use it up.
+     * When a member tells us about another partition, we contact that partition's coordinator. This timestamp
+     * rate-limits such contacts for members with a join token. They are less trusted, so they do not share the other
+     * members' limit.
      */
     private final AtomicLong lastRestrictedIntroduction = longAgo();
 
@@ -98,9 +92,8 @@ final class PartitionMerger extends MERGE3 {
         this.addresses = addresses;
         this.rules = rules;
         setId(ClassConfigurator.getProtocolId(MERGE3.class));
-        // Let any number of members take part in a merge (0 means unlimited). With a limit, the load balancers would be
-        // the first members that JGroups leaves out. No limit is needed, because the number of cluster connections is
-        // already capped.
+        // Let any number of members take part in a merge (0 means no limit). With a limit, the load balancers are the
+        // first that JGroups leaves out.
         setMaxParticipantsInMerge(0);
         setIntervals(1);
     }
@@ -113,10 +106,7 @@ final class PartitionMerger extends MERGE3 {
         }
     }
 
-    /**
-     * Makes this member report its view to the others at the full rate again. The reports reveal partitions, and slow
-     * down while the cluster is stable. Call this when the cluster may have split or changed. Does not block.
-     */
+    /** Returns to frequent partition checks. Call this when the cluster may have split or changed. Does not block. */
     void unsettle() {
         if (unsettledReports.getAndSet(UNSETTLED_REPORTS) == 0) {
             timer.execute(this::restartTasks, false);
@@ -132,9 +122,8 @@ final class PartitionMerger extends MERGE3 {
     }
 
     /**
-     * Called after the list of seed addresses has been read. A seed outside our cluster view may belong to another
-     * partition. If there is such a seed, the search for partitions, which slows down in a stable cluster, returns to
-     * full speed.
+     * Call this after reading the seed list. A listed address that is not in our cluster suggests a network partition,
+     * so the partition checks then run more often.
      */
     void seedsRead() {
         if (resting && !outsiders().isEmpty()) {
@@ -212,9 +201,8 @@ final class PartitionMerger extends MERGE3 {
             unsettle();
         }
         boolean leftOut = isLeftOut(sender, id, mine) || followsPredecessor(sender, id.getCreator(), mine);
-        // JGroups treats members with the same view id as one partition, and contacts only one of them in a merge. A
-        // member that the last merge left behind could thus be missed again. Give it a view id of its own, so that it
-        // is contacted directly.
+        // To reunite a split cluster, JGroups contacts one member of each partition, and may miss other members.
+        // Pretend that a missed member is a partition of its own, so that JGroups contacts it next time.
         super.addInfo(sender, leftOut ? new ViewId(sender, id.getId()) : id, name, address);
         if (address == null) {
             return;
@@ -226,9 +214,8 @@ final class PartitionMerger extends MERGE3 {
                     checkSoon();
                 }
             } else if (leftOut && id.getId() < mine.getViewId().getId()) {
-                // The sender missed our latest view, so report it again. The rate limit above only prevents endless
-                // exchanges of replies, and this report triggers no reply. Do not send it to the address in the
-                // message, which could be forged.
+                // The sender missed the last merge, so tell it about our current view. Do not reply to the address
+                // given in the message, which could be forged.
                 report(sender);
             }
         }
@@ -243,9 +230,8 @@ final class PartitionMerger extends MERGE3 {
     }
 
     /**
-     * Returns whether {@code member} is a backend that has not noticed that its coordinator was replaced. The
-     * coordinator counts as replaced if it is missing from our view, and another load balancer in our view has its
-     * network address.
+     * Returns whether a backend has missed the replacement of its coordinator. The backend still names the old load
+     * balancer, although a new one now runs at the same address.
      */
     private static boolean followsPredecessor(Address member, Address coordinator, View mine) {
         return !mine.containsMember(member)
@@ -313,20 +299,17 @@ final class PartitionMerger extends MERGE3 {
     }
 
     /**
-     * Returns the view to use in a merge when the view that {@code member} reported cannot be used as it is. The result
-     * omits the other members that were reported, so that {@code member} can rejoin but cannot lead the merge or bring
-     * others in.
+     * When a split cluster reunites, members report which other members they know. Returns a substitute for a report
+     * that we do not trust. The substitute lets {@code member} rejoin without adding anyone else to the cluster.
      */
     private static View onlyItself(Address member, View theirs, View mine) {
         Address coordinator = mine.getCoord();
         long id = theirs.getViewId().getId();
-        // JGroups compares views by creator and number, not by members. The view built below names our coordinator as
-        // its creator, so it needs a different number, or it would be taken for our own view.
+        // JGroups identifies a view by its creator and a number. The new view has the same creator as our current one,
+        // so it needs a different number.
         long number = id == mine.getViewId().getId() ? id - 1 : id;
-        // Normally, list the member under our coordinator, which then speaks for it in the merge. That fails if the
-        // member does not know our coordinator, because it ignores the coordinator's messages. List such a member
-        // alone, so that it is contacted directly. A member listed alone is a candidate for merge leader, so do this
-        // only if it is a backend and our coordinator is a load balancer.
+        // A backend ignores a coordinator that it does not know, so the merge must contact this backend directly. We
+        // achieve that by listing the backend as the only member of its partition.
         return !theirs.containsMember(coordinator)
                         && MemberAddress.isLoadBalancer(coordinator)
                         && !MemberAddress.isLoadBalancer(member)
@@ -346,9 +329,8 @@ final class PartitionMerger extends MERGE3 {
     }
 
     /**
-     * Connects to those members of a reported view whose existence we have not verified. They might be made up, so the
-     * view was not accepted. Once the connections prove that they are real, the next report of that view can be
-     * accepted.
+     * Contacts the unknown members in a peer's member list, to verify that they exist. We can then accept the list the
+     * next time that the peer sends it.
      */
     private void contactUnknownMembers(View theirs) {
         if (!due(lastContact)) {

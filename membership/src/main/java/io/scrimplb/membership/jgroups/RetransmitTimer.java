@@ -12,9 +12,8 @@ import org.jgroups.util.TimeScheduler;
  */
 final class RetransmitTimer {
     /**
-     * The interval to configure for JGroups' built-in timer. It is long because this class schedules the normal
-     * retransmissions. The built-in timer is still needed to close unused connections and to resend lost messages while
-     * our timer is stopped.
+     * We slow JGroups' built-in timer to one run per 30 seconds. That is enough for closing unused connections, and our
+     * own timer handles retransmissions.
      */
     static final long IDLE_MILLIS = 30_000;
 

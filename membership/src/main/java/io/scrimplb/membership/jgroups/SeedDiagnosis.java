@@ -101,9 +101,8 @@ final class SeedDiagnosis {
         if (!seeds.read()) {
             return Optional.of(Kind.JOIN_PENDING.of("the seeds have not been read yet"));
         }
-        // A seed name that does not resolve must not make this member count as isolated, because an isolated load
-        // balancer is not ready. Some name servers list only ready load balancers, so the first one to start would wait
-        // forever.
+        // An unresolved seed name must not delay readiness. Some name servers list only ready load balancers, so the
+        // first load balancer could wait forever.
         for (Map.Entry<String, List<IpAddress>> seed : seeds.bySeed().entrySet()) {
             for (IpAddress address : seed.getValue()) {
                 DialResult found = resultOf(address);
@@ -165,8 +164,7 @@ final class SeedDiagnosis {
     /**
      * Explains why connecting to a seed failed. Returns empty if there is nothing to report yet.
      *
-     * @param wouldFound whether this member would start a new cluster if it found none. Some failures show that a
-     *     cluster already exists, and the message then adds that no second cluster will be started
+     * @param wouldFound whether this member is allowed to start a new cluster; affects only the wording of the message
      */
     private Optional<ClusterProblem> cause(DialResult found, long searchedNanos, boolean wouldFound) {
         String detail = found.detail();

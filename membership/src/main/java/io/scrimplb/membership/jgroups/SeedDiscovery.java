@@ -137,8 +137,8 @@ final class SeedDiscovery extends Discovery {
         if (!initial) {
             return super.findMembers(members, initial, async, timeout);
         }
-        // Repeat the search until it succeeds or is aborted. Each round is limited by SEARCH_MILLIS. The 'timeout'
-        // argument is not used, because JGroups passes its timeout for joining a cluster, not for finding one.
+        // Keep searching until we find a cluster or are told to stop. JGroups passes its join timeout here, but we do
+        // not want a time limit on the search.
         long pause = PAUSE_MILLIS;
         long started = System.nanoTime();
         while (!givenUp) {
@@ -190,8 +190,8 @@ final class SeedDiscovery extends Discovery {
     }
 
     /**
-     * Returns whether this load balancer may conclude that no cluster exists, and create one. It may not while it is
-     * still waiting for a reply from a seed address, or if it has found a cluster that it was unable to join.
+     * Returns whether it is safe to create a new cluster. Every seed must have had time to reply, and there must be no
+     * sign of an existing cluster.
      */
     private boolean mayFound(long started) {
         long waited = System.nanoTime() - started;

@@ -99,9 +99,8 @@ final class SenderRules implements NettyTransport.Gate {
     }
 
     /**
-     * Checks a message from a member that has only a join token, and returns whether to accept it. Such a member is not
-     * trusted to report addresses, which both kinds of discovery message can carry. A discovery response is therefore
-     * rejected, and a discovery request is accepted with its payload removed.
+     * Filters a message from a member that has only a join token, and returns whether to accept it. Such a member could
+     * lie about other members' addresses. We therefore drop its discovery responses and empty its discovery requests.
      */
     private static boolean acceptableToDiscovery(Message message) {
         PingHeader discovery = message.getHeader(DISCOVERY_ID);

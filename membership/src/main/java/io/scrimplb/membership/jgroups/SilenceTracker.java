@@ -27,8 +27,8 @@ final class SilenceTracker<M> {
     private static final long NOT_ASKED = -1;
 
     /**
-     * The most that one check may add to the time for which a member has been silent. Checks run every 500 ms, so a
-     * longer gap probably means that this process was paused and could not have heard from the member.
+     * If this process freezes, for example during garbage collection, all members seem to have gone silent. To avoid
+     * false alarms, the time between two checks counts as at most 500 ms.
      */
     private static final long MAX_STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 

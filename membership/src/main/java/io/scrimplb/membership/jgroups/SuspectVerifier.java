@@ -31,8 +31,8 @@ final class SuspectVerifier extends VERIFY_SUSPECT2 {
     }
 
     /**
-     * Schedules a check that declares suspected members dead if they have been silent for too long. The check runs
-     * after 1.5 times the timeout, which is how long the superclass takes on average with its periodic timer.
+     * Schedules a check of the members that are suspected to be dead. Standard JGroups gives them 1.5 times the timeout
+     * on average, so we do the same.
      */
     private synchronized void plan() {
         if (running && !planned && !suspects.isEmpty()) {
@@ -42,8 +42,8 @@ final class SuspectVerifier extends VERIFY_SUSPECT2 {
     }
 
     /**
-     * Declares suspected members dead if they have not responded in time. A member whose connection was just reset gets
-     * more time, unless a third member has confirmed that it is gone, because the reset may have come from a firewall.
+     * Declares suspected members dead if they have not responded in time. A member may get extra time after a
+     * connection reset, because firewalls also reset healthy connections.
      */
     @Override
     public void run() {

@@ -16,21 +16,19 @@ import org.jspecify.annotations.Nullable;
  */
 final class ViewRules {
     /**
-     * Once this many members have joined with a token, no more are admitted that way. This leaves room for members that
-     * have the cluster secret. The number can still be exceeded when two parts of a split cluster merge, since each
-     * part admits members independently.
+     * At most 500 members may join with tokens, leaving room for members with the cluster secret. Merging a split
+     * cluster can still exceed this limit.
      */
     static final int MAX_RESTRICTED = 500;
     /**
-     * Maximum amount by which a view id may exceed our own, if the sender joined with a token and is therefore not
-     * fully trusted.
+     * The view id normally grows by one with each membership change. A member with only a join token is not fully
+     * trusted, and may advance the id by at most 1,000.
      */
     private static final long MAX_RESTRICTED_STEP = 1_000;
 
     /**
-     * Maximum amount by which a member that joined with a token can raise the view id when cluster partitions merge.
-     * View ids must keep increasing, so without a limit such a member could block all future views by reporting the
-     * highest possible id.
+     * The largest jump in the member list's version number (view id) that an untrusted member may cause when clusters
+     * merge. An attacker could otherwise jump to the highest possible number and block all further membership changes.
      */
     static final long MAX_MERGE_STEP = 100_000;
 
@@ -46,8 +44,8 @@ final class ViewRules {
     }
 
     /**
-     * Returns whether a member is subject to the restrictions on members that joined with a token. If the member has no
-     * open connection, its credentials are unknown, so it is treated as restricted to be safe.
+     * Returns whether a member has only the limited rights of a join token. To be safe, this is assumed for members
+     * with no open connection.
      */
     boolean restricted(Address member) {
         RemoteMember peer = peer(member);
@@ -95,10 +93,8 @@ final class ViewRules {
     }
 
     /**
-     * Returns a member's view for use in a merge, capping its id if the member joined with a token.
-     *
-     * <p>View ids must increase, so without the cap an attacker could block all future views by reporting the maximum
-     * id. If an honest member's id really is above the cap, merging takes longer but still succeeds.
+     * Caps the version number of a member list that comes from an untrusted member. The number must grow with every
+     * change, so a forged maximum value could freeze the cluster's membership.
      */
     View withBelievableId(Address member, View theirs, View own) {
         long highest = own.getViewId().getId() + MAX_MERGE_STEP;

@@ -34,8 +34,8 @@ final class BlackHoleDetector {
     static final int SMALL_BYTES = 1_200;
 
     /**
-     * Number of consecutive TCP retransmission timeouts after which packets are assumed to be dropped. Three take about
-     * 1.5 s, so the problem is detected before the stalled connection hits the 2.5 s heartbeat timeout.
+     * Three TCP retransmission timeouts in a row indicate dropped packets. They take about 1.5 s, well within the 2.5 s
+     * heartbeat timeout.
      */
     private static final int TIMEOUTS = 3;
 

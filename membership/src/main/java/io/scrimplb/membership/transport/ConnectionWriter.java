@@ -134,8 +134,8 @@ final class ConnectionWriter {
     }
 
     /**
-     * Sends, in order, the messages that were queued while the connection was opening. {@code member} is the peer that
-     * actually answered. It may not be the expected one, so messages addressed to anyone else are dropped.
+     * Sends the queued messages in order, now that the connection to {@code member} is open. An unexpected member may
+     * have answered, so messages for anyone else are dropped.
      */
     void sendWaiting(Channel channel, UUID member) {
         releaseWaitingBytes();

@@ -24,8 +24,8 @@ final class Connections {
     private static final long OPEN_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     /**
-     * Limit on the memory that partly received frames may occupy, summed over all connections. While it is exceeded, a
-     * connection is closed if a read ends in the middle of a frame, unless the peer has already joined the cluster.
+     * Total memory allowed for partly received frames. Above this limit, only cluster members may leave a frame
+     * unfinished; other peers are disconnected.
      */
     private static final long MAX_PARTIAL_BYTES = 8L * 1024 * 1024;
 

@@ -16,10 +16,7 @@ import org.jspecify.annotations.Nullable;
 final class Connector {
     private static final int CONNECT_MILLIS = 3_000;
 
-    /**
-     * A failed connection attempt is normally retried after a delay. If the attempt itself took at least this long, it
-     * has provided enough of a delay and can be retried at once.
-     */
+    /** A connection attempt that takes at least a second to fail can be retried without further delay. */
     private static final long WAITED_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final EventLoop loop;
@@ -77,11 +74,8 @@ final class Connector {
     }
 
     /**
-     * Handles a failed connection attempt. Normally, the next attempt is made only when there is a new message to send,
-     * which may be a long time away.
-     *
-     * <p>If the attempt was slow to fail and several messages were queued meanwhile, we reconnect at once instead. Only
-     * the newest of those messages is kept for the new connection.
+     * Handles a failed connection attempt. We normally reconnect only when there is a new message to send. If one
+     * already arrived during a slow attempt, we reconnect at once.
      */
     private void unreachable(
             InetSocketAddress address, DialAttempts.Dial dial, MemberConnection failed, Throwable cause) {

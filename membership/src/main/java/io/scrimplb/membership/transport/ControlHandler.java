@@ -253,8 +253,8 @@ final class ControlHandler extends ChannelInboundHandlerAdapter {
     }
 
     /**
-     * Returns whether an address that we connected to belongs to this host, or true if that is unknown. The caller must
-     * not take such an address for the peer's own, because the local port may be forwarded to another machine.
+     * Returns whether the address that we connected to belongs to this host, or true if unsure. The peer may still be
+     * on another machine, for example behind an SSH port forward.
      */
     static boolean isOfThisHost(@Nullable InetAddress dialled) {
         try {

@@ -29,11 +29,11 @@ sealed interface ControlMessage {
             @JsonProperty("member") Self self) implements ControlMessage {}
 
     /**
-     * The response that accepts a hello.
+     * Accepts a connecting member's {@code Hello}.
      *
      * @param version the negotiated protocol version
-     * @param certificate if the connecting member authenticated with a join token, a DER certificate with which it
-     *     authenticates from now on; otherwise null
+     * @param certificate a DER certificate for the member to use instead of its join token. Null if the member did not
+     *     use a token
      */
     record Welcome(int version, @JsonProperty("member") Self self, byte @Nullable [] certificate)
             implements ControlMessage {}

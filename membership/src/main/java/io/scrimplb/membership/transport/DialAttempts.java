@@ -18,10 +18,7 @@ final class DialAttempts {
     /** Maximum number of tracked addresses. */
     private static final int MAX_ADDRESSES = 4_096;
 
-    /**
-     * After "connection refused", we assume that nothing is listening at the address. The assumption lasts for the
-     * retry delay plus this long; by then, a new process may have started there.
-     */
+    /** How long we remember that an address refused a connection, counted from when the next retry is due. */
     private static final long REFUSAL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     private final Map<InetSocketAddress, Dial> dials = new HashMap<>();

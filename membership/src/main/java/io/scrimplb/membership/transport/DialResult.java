@@ -57,8 +57,8 @@ public record DialResult(Outcome outcome, String detail) {
         }
 
         /**
-         * Returns false only if this outcome rules out that another member of this cluster is at the dialed address. A
-         * missing or invalid response does not rule it out, because an overloaded member can fail in those ways.
+         * Returns whether the dialed address might belong to another member of this cluster. For example, a timeout may
+         * just mean that the member is overloaded.
          */
         public boolean mayBeAMember() {
             return switch (this) {

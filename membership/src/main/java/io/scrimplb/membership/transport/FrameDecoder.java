@@ -73,9 +73,8 @@ final class FrameDecoder extends ByteToMessageDecoder {
     }
 
     /**
-     * Returns the highest frame type code that this connection currently accepts. Frames for relaying data between
-     * other members have the highest codes. They are refused if this connection itself runs through a relay, so that
-     * relays cannot be chained.
+     * Returns the highest frame type that the peer may send. Until the handshake is done, only control frames are
+     * allowed. A peer that is itself connected through a relay may not send relay frames.
      */
     private byte highestKind() {
         if (!connection.open()) {

@@ -43,8 +43,8 @@ final class LinkMonitor {
     static final long CHECK_MILLIS = 500;
 
     /**
-     * The shortened interval between link checks just after a search for a relay starts. It is not zero, so that a
-     * direct connection that is merely slow gets a chance to respond before a relay is used.
+     * When a direct connection seems broken, we look for another member to relay our messages. We first wait 50 ms, in
+     * case the connection is merely slow.
      */
     private static final long SOON_MILLIS = 50;
 
@@ -67,23 +67,21 @@ final class LinkMonitor {
     private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /**
-     * How long a new search for a relay probes at the fast rate. The same value is the search's idle timeout: it is
-     * abandoned if there has been nothing to send to the unreachable member for this long.
+     * How long we search at full speed for a relay to an unreachable member. Also the idle timeout that ends the search
+     * when we have no messages to send.
      */
     private static final long SEARCH_NANOS = TimeUnit.SECONDS.toNanos(3);
 
     /**
-     * How many members are asked at a time whether they can relay messages to an unreachable member. After {@code
-     * ROUNDS} unsuccessful attempts, other members are asked.
+     * When we cannot reach a member directly, we ask three other members at a time whether they can relay our messages.
      */
     private static final int RELAYS_ASKED = 3;
 
     private static final int ROUNDS = 4;
 
     /**
-     * How many other backends a backend connects to when it needs a relay and none of its connected members can act as
-     * one. It picks the first backends in the cluster view, since they are next in line to coordinate the cluster if
-     * the load balancers have failed.
+     * Backends do not normally connect to each other. When a backend needs someone to relay its messages, it connects
+     * to the first two other backends in the member list.
      */
     private static final int BACKENDS_DIALLED = 2;
 
@@ -102,8 +100,8 @@ final class LinkMonitor {
     private static final long NEVER_LINKED_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     /**
-     * How long a connection between load balancers may be idle before a heartbeat is requested. The time is short
-     * because changes to shared state wait for every load balancer, so a dead one delays them until it is noticed.
+     * The idle time before we ask another load balancer for a heartbeat. It is short because an undetected failure
+     * delays every change to shared state.
      */
     private static final long QUIET_LOAD_BALANCERS_MILLIS = 1_000;
 
@@ -176,9 +174,8 @@ final class LinkMonitor {
     }
 
     /**
-     * Returns how long a connection may be idle before it is pinged. Members of the cluster view already exchange
-     * heartbeats, so for them the time is slightly longer than the heartbeat interval. A ping is then needed only if a
-     * heartbeat is late.
+     * Returns how long a connection may be idle before it is pinged. A cluster member is pinged only when its heartbeat
+     * is late.
      */
     private long pingAfterNanos(MemberConnection connection) {
         return !connections.isViewed(connection.peer())
@@ -207,9 +204,8 @@ final class LinkMonitor {
     }
 
     /**
-     * Pings a member at once, because it has left a heartbeat or several probes unanswered. Normally a ping is sent
-     * only when the connection is idle. However, handshakes and relayed frames can keep a connection busy while the
-     * failure detector hears nothing from the member.
+     * Pings a member right away because it has missed a heartbeat or probe. We normally ping only idle connections, but
+     * messages relayed for other members may be keeping this one busy.
      */
     void testLink(UUID member) {
         MemberConnection connection = connections.with(member);
@@ -298,9 +294,8 @@ final class LinkMonitor {
     }
 
     /**
-     * Returns whether the member at the other end seems unresponsive. On a direct connection, any data received since
-     * the last ping shows that it is alive. Through a relay, only the reply to the ping counts, because other data may
-     * have been queued at the relay before the member failed.
+     * Returns whether the peer seems unresponsive. On a relayed connection, only a ping reply proves that the peer is
+     * alive. Other data may be stale, having waited in the relay's queue.
      */
     private boolean isSilent(MemberConnection connection) {
         return connection.relayed()
@@ -377,8 +372,7 @@ final class LinkMonitor {
         for (RemoteMember relay : candidates) {
             relays.probe(relay.id(), member);
             if (search.rounds == ROUNDS) {
-                // Several rounds of probes through this relay have gone unanswered. Ping the relay, in case it has
-                // failed rather than the member we are trying to reach.
+                // We still cannot reach the member through this relay. Check whether the relay itself is down.
                 testLink(relay.id());
             }
         }

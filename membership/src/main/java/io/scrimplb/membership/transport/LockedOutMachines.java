@@ -32,8 +32,8 @@ final class LockedOutMachines {
         List<TrustPort.LockedOut> known = list(nowNanos);
         Attempt before = attempts.get(key);
         if (before != null) {
-            // This machine was refused before. Update the time, but keep the name that it gave then. A new name raises
-            // a new alert, so a machine could otherwise trigger endless alerts by changing its name.
+            // Update the time but keep the original name. Otherwise, a machine could trigger endless alerts by changing
+            // its name.
             attempts.put(key, new Attempt(before.machine(), nowNanos));
         } else if (known.size() < MAX_MACHINES
                 && known.stream()

@@ -7,13 +7,12 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Remembers the members whose last connection has just ended without a goodbye message.
+ * Remembers the members that have just disconnected without a goodbye message.
  *
- * <p>If the connection ended with a TCP FIN, the member's own machine closed it, so the process is assumed to have
- * died. A TCP reset is weaker evidence, because a firewall may have sent it. After a reset, the loss is therefore "in
- * doubt" until another member confirms it or the entry expires.
+ * <p>After a TCP FIN, we assume that the process has died. A TCP reset could come from a firewall, so it needs
+ * confirmation from another member.
  *
- * <p>Methods must be called on the event loop unless stated otherwise.
+ * <p>Call methods on the event loop unless stated otherwise.
  */
 final class LostMembers {
     private final Map<UUID, Long> lostNanos = new HashMap<>();

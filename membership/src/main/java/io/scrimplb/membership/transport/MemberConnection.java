@@ -24,8 +24,8 @@ final class MemberConnection {
     private static final long CLOSE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     /**
-     * Some networks drop only large packets, which makes the peer appear silent. This is how long after sending a large
-     * message that cause is still considered. It exceeds the time that the cluster takes to remove a silent member.
+     * Some networks silently drop large packets. We suspect this if a peer stops responding within 15 seconds of a
+     * large message.
      */
     private static final long RECENT_NANOS = TimeUnit.SECONDS.toNanos(15);
 
@@ -244,8 +244,8 @@ final class MemberConnection {
     /** Records that the channel has closed. */
     void channelClosed() {
         if (state == State.OPENING && dialled()) {
-            // The peer accepted the TCP connection but closed it during the handshake. It may just be restarting or
-            // have too many connections, so record CONNECTED (meaning reachable) rather than a refusal.
+            // The peer hung up during the handshake, perhaps because it is restarting or overloaded. It still counts as
+            // reachable.
             result = DialResult.of(DialResult.Outcome.CONNECTED);
         }
         ended();

@@ -98,7 +98,10 @@ public final class MemberNetwork implements AutoCloseable {
         loop.execute(() -> scheduleSweeps(false));
     }
 
-    /** A member that is alone has no link to check, so it sweeps only as often as it checks its own addresses. */
+    /**
+     * Schedules the periodic network checks. They run less often while this member is alone, since there are no
+     * connections to monitor.
+     */
     private void scheduleSweeps(boolean isAlone) {
         long millis = LinkMonitor.CHECK_MILLIS * (isAlone ? watch.sweepsPerCheckWhenAlone() : 1);
         Future<?> previous = sweeps;
@@ -134,8 +137,8 @@ public final class MemberNetwork implements AutoCloseable {
     }
 
     /**
-     * Sets a task to run twice a second on the event loop. The task must not block. It returns whether the view has other
-     * members. If it has none and there is no connection, the task runs less often.
+     * Sets a task to run twice a second on the event loop, or less often while this member is alone. The task must not
+     * block, and must return whether the cluster has other members.
      */
     public void onSweep(BooleanSupplier task) {
         afterSweep = task;
@@ -150,8 +153,8 @@ public final class MemberNetwork implements AutoCloseable {
     }
 
     /**
-     * Returns whether our connection to a member was just reset, and we are still waiting for another member to confirm
-     * that it is gone. Until then, it may be only our own link that has failed.
+     * When our connection to a member breaks, another member may still be able to reach it. Returns whether we are
+     * still waiting to find out.
      */
     public boolean awaitsRelay(Address member) {
         return member instanceof org.jgroups.util.UUID id && links.awaitsRelay(MemberAddress.uuid(id));
@@ -164,10 +167,7 @@ public final class MemberNetwork implements AutoCloseable {
         }
     }
 
-    /**
-     * Returns whether an earlier connection to this address reached either this process or a member that is currently
-     * in the cluster. The addresses that members advertise are not consulted.
-     */
+    /** Returns whether an earlier connection to this address reached a current cluster member, possibly ourselves. */
     public boolean leadsIntoView(InetSocketAddress at) {
         UUID member = connections.dials().memberAt(at);
         return dialResult(at).outcome() == DialResult.Outcome.ITSELF

@@ -30,11 +30,10 @@ import org.jgroups.util.MessageBatch;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A JGroups transport that runs on a {@link MemberNetwork}. Messages omit the sender, recipient and cluster name,
- * because these are known from the connection; see {@link MessageCodec}.
+ * Carries JGroups messages over the connections of a {@link MemberNetwork}. See {@link MessageCodec} for the format.
  *
- * <p>JGroups normally learns from other members which IP address belongs to a member's ID, and an attacker could supply
- * a false one. Here, the IP address and port are embedded in the ID (the JGroups address) itself.
+ * <p>JGroups normally asks the cluster for a member's IP address, and an attacker could give a false answer. We avoid
+ * that lookup by making the IP address and port part of each member's JGroups address.
  */
 public final class NettyTransport extends TP {
     /** Decides which messages JGroups gets to see. */
@@ -155,8 +154,8 @@ public final class NettyTransport extends TP {
     }
 
     /**
-     * Returns whether the connection to a member was just lost, but the member may still be reachable with a third
-     * member acting as a relay. May be called on any thread.
+     * Returns whether a member that just disconnected might still be reachable through another member. May be called on
+     * any thread.
      */
     public boolean awaitsRelay(Address member) {
         return viewed.size() > 2 && network.awaitsRelay(member);
@@ -277,8 +276,8 @@ public final class NettyTransport extends TP {
         public void connected(RemoteMember peer) {
             gate.connected(peer);
             if (started && viewed.containsKey(peer.id())) {
-                // JGroups may suspect that this member has died, but the new connection proves otherwise. Tell JGroups
-                // so, because its own "are you alive?" message may have been lost with the old connection.
+                // The new connection proves that this member is alive. Tell JGroups, because its own liveness check may
+                // have been lost with the old connection.
                 VERIFY_SUSPECT2 verification = getProtocolStack().findProtocol(VERIFY_SUSPECT2.class);
                 thread_pool.execute(() -> verification.unsuspect(peer.address()));
             }

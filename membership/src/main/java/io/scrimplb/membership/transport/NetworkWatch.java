@@ -28,7 +28,7 @@ final class NetworkWatch implements AutoCloseable {
     /** The number of {@code sweep} calls per network check while nothing looks wrong. */
     private static final int CALM_SWEEPS = 4;
 
-    /** Replaces {@link #CALM_SWEEPS} if there is neither a connection nor a bound address to check. */
+    /** With no connections or listen addresses to watch, the network is checked only once per 20 sweep intervals. */
     private static final int UNUSED_SWEEPS = 20;
 
     private final EventLoop loop;
@@ -69,8 +69,8 @@ final class NetworkWatch implements AutoCloseable {
         private final Predicate<InetAddress> onThisHost;
 
         /**
-         * The addresses in use that were assigned to a network interface at the last check. Only these can be reported
-         * as lost. An address that was never on an interface may still work, as with Linux AnyIP.
+         * The addresses found on a network interface at the last check. Only these can be reported as lost. This avoids
+         * false alarms with Linux AnyIP, where addresses work without being on an interface.
          */
         private Set<InetAddress> had = Set.of();
 
@@ -100,12 +100,10 @@ final class NetworkWatch implements AutoCloseable {
     }
 
     /**
-     * Starts a background check for network faults if one is due. Must be called on the event loop.
+     * Starts a background check for network faults, such as a lost IP address, if a check is due. An unanswered ping
+     * brings the check forward, so that we can reconnect before being declared dead. Must be called on the event loop.
      *
-     * <p>An unanswered ping makes a check due at once, because the cause may be that this host has lost its IP address.
-     * It must then reconnect quickly, before its peers declare it dead.
-     *
-     * @param overdue whether the previous call was {@link #sweepsPerCheckWhenAlone} usual intervals ago
+     * @param overdue true to force a check after a long pause between calls; see {@link #sweepsPerCheckWhenAlone}
      */
     void sweep(boolean overdue) {
         if (listenAddresses.isEmpty() && checked.isEmpty() && connections.isEmpty()) {
@@ -135,7 +133,10 @@ final class NetworkWatch implements AutoCloseable {
         }
     }
 
-    /** Returns how many of the usual intervals may pass between two sweeps while there are no connections. */
+    /**
+     * While there are no connections, {@code sweep} can be called less often. Returns the factor by which the caller
+     * may lengthen its interval.
+     */
     int sweepsPerCheckWhenAlone() {
         return listenAddresses.isEmpty() ? UNUSED_SWEEPS : CALM_SWEEPS;
     }

@@ -67,9 +67,8 @@ final class OpenConnections {
     }
 
     /**
-     * Returns a connection to the member that advertises the address, or null if there is none. Members that joined
-     * with a token are ignored. They are not fully trusted, and could advertise another member's address to intercept
-     * its messages.
+     * Returns a connection to the member at the given advertised address, or null if there is none. Members that joined
+     * with a token are not fully trusted, and are ignored to prevent address spoofing.
      */
     @Nullable
     MemberConnection withMemberAt(InetSocketAddress address) {
@@ -150,12 +149,8 @@ final class OpenConnections {
     }
 
     /**
-     * Returns whether to close this connection because there is a second one to the same peer. Only the side that
-     * opened a connection may close it for this reason.
-     *
-     * <p>If we opened both, we close the older connection. If each side opened one, the side with the higher member id
-     * closes the connection that it opened. The two must be both direct or both relayed; a mixed pair is left to {@link
-     * LinkMonitor}.
+     * Returns whether to close this connection because we have another one to the same member. If we opened both, the
+     * older one is closed. If each side opened one, the member with the higher ID closes its own.
      */
     private boolean isSpare(MemberConnection connection, long now) {
         if (!connection.dialled() || now - connection.openedNanos() < DOUBLE_NANOS) {

@@ -12,8 +12,8 @@ import org.jgroups.Version;
  */
 public record ProtocolVersions(int least, int greatest, String stream) {
     /**
-     * The cluster protocol versions that this program supports. Do not add version 3. Backends and child load balancers
-     * trust the {@code Scrimp-Cgi} header, and a version 3 load balancer may pass on one that a client has forged.
+     * The supported cluster protocol versions. Do not add version 3: its load balancers may let clients forge the
+     * trusted {@code Scrimp-Cgi} header.
      */
     public static final ProtocolVersions OWN = new ProtocolVersions(4, 4, Version.printVersion());
 

@@ -27,8 +27,8 @@ final class ReadSizes extends AdaptiveRecvByteBufAllocator {
     }
 
     /**
-     * Switches to larger reads when a connection becomes a tunnel. Reads are otherwise kept small so as not to delay
-     * cluster heartbeats, but a tunnel does not share an event loop with those.
+     * Switches to larger reads when a connection becomes a tunnel. Tunnels run on a separate event loop, so large reads
+     * cannot delay heartbeats.
      */
     void forBulk() {
         factor = BULK_FACTOR;

@@ -8,12 +8,11 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 
 /**
- * Limits the size of JGroups' receive queues, which are otherwise unbounded. There is a limit per sender and a total
- * limit. A message that does not fit is dropped, and JGroups requests a retransmission. Thread-safe.
+ * Limits JGroups' otherwise unbounded receive queues, per sender and in total. Excess messages are dropped and later
+ * retransmitted. Thread-safe.
  *
- * <p>If JGroups has no free thread to process a sender's queue, it tries again only when the next message is added. A
- * full queue would then be stuck forever. A queue that has stopped moving is therefore allowed one message beyond its
- * limit.
+ * <p>If JGroups runs out of threads, it stops processing a queue until another message arrives. We therefore let one
+ * extra message into a full queue that is stuck.
  */
 final class ReceiveBudget {
 
@@ -110,9 +109,9 @@ final class ReceiveBudget {
     }
 
     /**
-     * Asks whether an urgent message may bypass its sender's queue, which takes a thread of its own. If so, call {@link
-     * #leaveUrgent} after processing it. Returns false if the sender already occupies too many threads, in which case
-     * the message must be queued like any other.
+     * Tries to reserve a thread so that an urgent message can skip the queue. On success, call {@link #leaveUrgent}
+     * after processing the message. Returns false if the sender already uses too many threads; queue the message
+     * normally in that case.
      */
     boolean enterUrgent(UUID sender) {
         boolean[] entered = {false};

@@ -24,8 +24,8 @@ record RelayFrame(
         @Nullable InetAddress seenAt,
         byte[] data) {
     /**
-     * Maximum number of data bytes in one frame. Even with its header, the frame must fit within {@link
-     * Frames#MAX_NEWCOMER_BYTES}, the stricter size limit for a member that is still joining with a token.
+     * Maximum number of data bytes per frame. The whole frame must fit within {@link Frames#MAX_NEWCOMER_BYTES}, so
+     * that joining members can use relays too.
      */
     static final int MAX_DATA_BYTES = 8 * 1024;
 

@@ -34,10 +34,7 @@ final class Relays {
 
     static final long TOKEN_REFILL_MILLIS = 40;
 
-    /**
-     * Members that have only a join token share this rate limit, in addition to their individual limits. In total, this
-     * relay forwards a burst of 2,000 of their frames, and then 1,000 per second.
-     */
+    /** The combined rate limit for all members with a join token: a burst of 2,000 frames, then 1,000 per second. */
     private static final int TOKENS_BURST = 2_000;
 
     /**
@@ -46,10 +43,7 @@ final class Relays {
      */
     private static final int MAX_OF_ONE = 2;
 
-    /**
-     * Maximum number of connections through one relay if that relay is not fully trusted, because it has only a join
-     * token rather than the cluster secret.
-     */
+    /** Maximum number of connections through a relay that has only a join token and is therefore less trusted. */
     static final int MAX_THROUGH_TOKEN = 8;
 
     /**
@@ -62,9 +56,8 @@ final class Relays {
     private static final long PROBE_CIRCUIT = 0;
 
     /**
-     * The dummy source address of all relayed connections. When too many handshakes are in progress, connections are
-     * dropped from the address that has the most. Because relayed connections share one address, a flood of them
-     * displaces only other relayed connections, not direct ones.
+     * Concurrent handshakes are limited per source address. All relayed connections share this dummy address, so that
+     * they cannot crowd out direct connections.
      */
     private static final InetAddress ALL_RELAYS = new InetSocketAddress(0).getAddress();
 
@@ -119,11 +112,9 @@ final class Relays {
     }
 
     /**
-     * Relays a frame from one member to another, or drops it if we have no connection to the recipient. If the dropped
-     * frame was a load balancer's probe, the caller should connect to the recipient, so that the next probe gets
-     * through.
+     * Passes a frame from one member on to another. If we have no connection to the recipient, the frame is dropped.
      *
-     * @return the address to connect to, or empty if no new connection is needed
+     * @return an address that the caller should now connect to, so that the sender's next attempt can succeed
      */
     Optional<InetSocketAddress> forward(MemberConnection from, RelayFrame frame) {
         RemoteMember sender = from.peer();
@@ -163,9 +154,8 @@ final class Relays {
     void received(MemberConnection from, RelayFrame frame) {
         RemoteMember relay = from.peer();
         Circuit circuit = new Circuit(relay.id(), frame.member(), frame.circuit());
-        // The relay reports the peer's IP address, and a peer may announce endpoints at its own address. A false report
-        // could thus give a tenant access to someone else's machine, so believe only relays that know the cluster
-        // secret.
+        // The relay tells us the sender's IP address. Ignore this address if the relay has only a join token, because a
+        // tenant could lie to direct traffic at someone else's machine.
         Route route = new Route(relay, frame.member(), relay.restricted() ? null : frame.seenAt());
         End end = ends.get(circuit);
         boolean ofOpenCircuit = end != null && (frame.type() == Type.DATA || frame.type() == Type.CLOSE);
@@ -227,8 +217,8 @@ final class Relays {
     }
 
     private void open(Route route, Circuit circuit, boolean dialled) {
-        // The relay reports the address at which it sees the other member. Ignore that address if, used from here, it
-        // would lead to our own host. For example, by 127.0.0.1 the relay means its host, not ours.
+        // Ignore a reported peer address that points to our own host. For example, the relay's 127.0.0.1 is not our
+        // 127.0.0.1.
         InetAddress seenAt = ControlHandler.isOfThisHost(route.seenAt()) ? null : route.seenAt();
         RelayedChannel channel =
                 new RelayedChannel(circuit, dialled, seenAt, frame -> send(circuit.relay(), Frames.TO_RELAY, frame));

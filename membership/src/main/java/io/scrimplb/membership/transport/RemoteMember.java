@@ -12,13 +12,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * The member at the other end of an open connection.
  *
- * @param advertised the member's advertised address
+ * @param advertised the address at which the member says it can be reached
  * @param address the member's JGroups address
  * @param grant the permissions in the member's certificate
  * @param credential the credential that the member presented
- * @param remote the member's IP address as observed on a connection, or null if unknown. If we reached a member with a
- *     join token by connecting to our own host, that address is disregarded, because the port could be forwarded to
- *     another machine
+ * @param remote the member's IP address as we see it, or null if unknown, for example because of port forwarding
  */
 public record RemoteMember(
         UUID id,

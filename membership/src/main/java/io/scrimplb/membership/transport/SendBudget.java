@@ -5,9 +5,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Limits the total unsent data across all connections. The per-connection limit of a few MiB is not enough, because
- * there may be hundreds of connections. A connection with nothing buffered may always send a message, even above the
- * total limit, so that stalled peers cannot block healthy ones. Thread-safe.
+ * Limits the total unsent data across all connections, which may number in the hundreds. A connection with an empty
+ * buffer may always send, so stalled peers cannot block healthy ones. Thread-safe.
  */
 final class SendBudget {
     /** The total limit: 32 MiB, or an eighth of the direct memory if that is less. */

@@ -104,9 +104,10 @@ final class Tunnels implements TunnelPort {
     }
 
     /**
-     * Chooses the TLS engine for an incoming connection. Tunnels, enrollments and ordinary member connections share one
-     * port and differ in their ALPN protocol name. This class searches the ClientHello for that name without parsing
-     * it. If the name happens to occur in another field, the wrong engine is chosen and the handshake merely fails.
+     * Tunnels, enrollments and cluster traffic share one port but need different TLS settings. This handler tells them
+     * apart by the client's ALPN protocol name.
+     *
+     * <p>We search the ClientHello for the name without parsing it. At worst, a false match makes that handshake fail.
      */
     private final class EngineChoice extends SslClientHelloHandler<String> {
         EngineChoice(int maxHelloBytes) {

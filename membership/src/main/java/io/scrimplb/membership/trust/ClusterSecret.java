@@ -103,9 +103,8 @@ public final class ClusterSecret {
         if (body.isPresent() && lower.length() == PREFIX.length() + BODY_CHARS && lower.startsWith(PREFIX)) {
             return new ClusterSecret(PREFIX + body.get(), true);
         }
-        // Reject a mistyped generated secret instead of treating it as a passphrase. If the typo is in the prefix, the
-        // checksum is still valid, which is true of only one real passphrase in a million. If the typo is elsewhere,
-        // the prefix is still recognizable.
+        // Text with a valid checksum or with our prefix is probably a generated secret that was mistyped. Reject it
+        // rather than treat it as a passphrase chosen by the user.
         if (body.isPresent() || resemblesPrefix(lower)) {
             throw refused("it contains a typing error; copy the exact output of 'scrimp secret', which is " + PREFIX
                     + " and " + BODY_CHARS + " characters");

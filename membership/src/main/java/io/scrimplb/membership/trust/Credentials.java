@@ -42,11 +42,9 @@ public final class Credentials {
     /**
      * The current certificates and signing keys.
      *
-     * @param own this process's certificate chains in order of preference; never empty
-     * @param retired this process's chains under former cluster secrets. They are presented only during enrollment, so
-     *     that a machine that knows only an old secret can trust us when it requests a new credential
-     * @param signers the objects that issue certificates, keyed by CA fingerprint; empty if this member has only a join
-     *     token
+     * @param own this process's certificate chains, best first; never empty
+     * @param retired the chains for former cluster secrets, used only to enroll machines that missed a rotation
+     * @param signers the certificate issuers by CA fingerprint; empty if this member has only a join token
      */
     private record State(List<Identity> own, List<Identity> retired, Map<String, CertificateSigner> signers) {
         ChainVerifier verifier() {
@@ -285,9 +283,9 @@ public final class Credentials {
     }
 
     /**
-     * Issues a certificate that lets a member reconnect even after its join token has expired. The certificate grants
-     * the token's role and claims. It has no expiry time, but is tied to a key that exists only as long as the member's
-     * process. The caller must check that the token is still valid now.
+     * Issues a certificate that lets a member reconnect after its join token has expired. The certificate grants the
+     * token's role and claims for the lifetime of the member's process. The caller must first check that the token is
+     * still valid.
      *
      * @param proof the result of {@link #proofOf} for a member with a join token
      * @throws IllegalStateException if {@link #canCertify} is false

@@ -14,10 +14,9 @@ import javax.net.ssl.SSLSocket;
 /**
  * Requests a credential from a load balancer's cluster port. Immutable.
  *
- * <p>The connection uses TLS 1.3 with the ALPN name {@value #PROTOCOL}. In the handshake, the client proves that it
- * owns its private key, and the load balancer proves that it knows the cluster secret. While the secret is being
- * rotated, the client may ask for proof of the old secret instead. After the handshake, the request and the response
- * take one control frame each.
+ * <p>The connection uses mutual TLS 1.3 with the ALPN name {@value #PROTOCOL}. The load balancer must prove that it
+ * knows the cluster secret, or the old secret during a rotation. The request and the response each take one control
+ * frame.
  */
 public final class EnrollmentClient {
     public static final String PROTOCOL = "scrimp-enroll";

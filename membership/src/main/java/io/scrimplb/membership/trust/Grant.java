@@ -8,11 +8,9 @@ import java.util.Optional;
 /**
  * The permissions in a member's certificate.
  *
- * @param role the role to which the member is restricted, or empty if it may take any role, as members with the cluster
- *     secret may
- * @param claims the limits on the applications that the member may announce
- * @param joinsUntil the time until which the member may join the cluster, such as the expiry of its join token; empty
- *     for no limit
+ * @param role the member's permitted role; empty to allow any role
+ * @param claims the limits on the member's applications
+ * @param joinsUntil the deadline for joining the cluster, such as a token's expiry; empty for no limit
  */
 public record Grant(Optional<Role> role, Claims claims, Optional<Instant> joinsUntil) {
     /** The unrestricted grant of members with the cluster secret, and of all members in a cluster without a secret. */

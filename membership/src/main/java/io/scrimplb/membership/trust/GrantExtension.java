@@ -25,12 +25,12 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A certificate extension that stores a {@link Grant} as JSON. A certificate with unknown JSON fields is rejected,
- * because a newer program version may have added them to restrict the holder, and ignoring them would grant too much.
+ * A certificate extension that stores a {@link Grant} as JSON. Unknown fields are rejected, because they could be
+ * restrictions added by a newer release.
  *
  * @param kind whether the certificate belongs to a join token or to a member
- * @param grant the permissions. For a token, they include a role and an expiry time. For a member, they never expire
- *     and the role is optional
+ * @param grant the permissions. A token's grant has a role and an expiry time. A member's grant never expires, and the
+ *     role is optional
  * @param credential the id used for revocation, or empty to derive the id from the certificate's key
  */
 record GrantExtension(Kind kind, Grant grant, String credential) {

@@ -20,8 +20,8 @@ public final class SecretException extends Exception {
     }
 
     /**
-     * Returns the reason alone. The full message is prefixed with the setting that usually holds the value, such as
-     * {@code join-token}, which would be misleading if the value came from elsewhere.
+     * Returns the message without its prefix, such as {@code join-token:}. The prefix names a setting, which is
+     * misleading if the invalid value was not read from that setting.
      */
     public String reason() {
         return reason;

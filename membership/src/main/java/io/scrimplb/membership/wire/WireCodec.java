@@ -30,9 +30,8 @@ public final class WireCodec {
     private static final JsonBinding BINDING = ApplicationJson.BINDING;
 
     /**
-     * The name of the JSON field for the time at which an announcement was sent, in epoch milliseconds on the sender's
-     * clock. The receiver compares it with the container timestamps in the announcement, which gives each container's
-     * age even if the two machines' clocks differ.
+     * The JSON field for the sender's current time, in epoch milliseconds. If the machines' clocks differ, the receiver
+     * uses it to correct the containers' creation times.
      */
     private static final String SENT_AT = "sent-at";
 

@@ -66,8 +66,8 @@ public final class WireLimits {
      */
     public static final int CLAIMS = 64;
     /**
-     * Bytes of an announcement message that the sender may not fill with applications. Most of them are kept free so
-     * that a load balancer can add the sender's permissions when it relays the message.
+     * Bytes reserved in an announcement for everything other than applications. Most of this space is for the sender's
+     * permissions, which a relaying load balancer adds.
      */
     static final int ENVELOPE_BYTES = 24 * 1024;
     /** Replaces {@code ENVELOPE_BYTES} for senders that use a join token. */

@@ -60,8 +60,7 @@ public interface Balancer {
      * Returns the endpoint selected by the request's sticky cookie or hash key. Returns null if that endpoint is
      * unknown, stopped or already tried.
      *
-     * <p>If an endpoint is returned, the caller must use it, even if it shows signs of failing. If it is at capacity,
-     * the request must wait for it instead of going elsewhere.
+     * <p>The caller must use the returned endpoint despite any signs of failure, and wait for capacity if necessary.
      */
     default @Nullable Endpoint session(Pick pick) {
         return null;
@@ -73,8 +72,8 @@ public interface Balancer {
     }
 
     /**
-     * Returns whether the endpoint gets no requests because its version of the application is on standby. During a
-     * failover, a standby version does get requests, so the result is then false.
+     * Returns whether the endpoint is unused because its application version is on standby. A standby version that is
+     * serving during a failover does not count.
      *
      * @param nowNanos the current {@link System#nanoTime()}
      */

@@ -29,15 +29,8 @@ final class Candidates {
     }
 
     /**
-     * Returns the best endpoint for a request. Each of the following criteria breaks ties in the previous one:
-     *
-     * <ol>
-     * <li>Health. Endpoints with no known problem ({@link Endpoint#fit}) come first, and the rest are ranked by the
-     * severity of their problems. An endpoint in slow start gets the top rank for only a fraction of requests; see
-     * {@link Pick#suits}.
-     * <li>The {@code order} comparator.
-     * <li>A weighted random choice.
-     * </ol>
+     * Returns the healthiest endpoint. Ties are broken by {@code order}, and then by a weighted random choice. An
+     * endpoint in slow start ranks lower for some requests; see {@link Pick#suits}.
      *
      * @return the endpoint, or null if {@code pick} excludes every endpoint
      */

@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class ExpectedWait {
     /**
-     * An endpoint counts as faster than another only if its expected wait is less than this fraction of the other's.
-     * Without this margin, a tiny advantage would attract all requests.
+     * To count as faster, an endpoint's expected wait must be over 25% shorter. This margin keeps a tiny advantage from
+     * attracting all requests.
      */
     private static final double CLEARLY = 0.75;
 
@@ -24,10 +24,7 @@ final class ExpectedWait {
      */
     static final long LEAST_NANOS = 1_000_000;
 
-    /**
-     * The fraction of an endpoint's recent responses that must have taken clearly longer than another endpoint's
-     * typical response for it to count as the slower one. Used when at least one of the two has requests in flight.
-     */
+    /** Under load, an endpoint counts as slower than another once 60% of its recent responses were clearly slower. */
     private static final double MOST = 0.6;
 
     private static final double NANOS_PER_SECOND = 1e9;
@@ -67,12 +64,10 @@ final class ExpectedWait {
     }
 
     /**
-     * Returns whether most recent responses of {@code endpoint} took clearly longer than a typical response of {@code
-     * other}.
+     * Returns whether {@code endpoint} has recently been clearly slower than {@code other}.
      *
-     * <p>If neither has a request in flight, this must hold for all recent responses, not just most. A wrong verdict
-     * matters more under such light load, because the supposedly faster endpoint is always free and would get every
-     * request.
+     * <p>Normally, a majority of slow responses is enough. When both endpoints are idle, all responses must be slow. We
+     * are stricter then, because under light load the faster endpoint gets every request.
      */
     private boolean isSlower(Endpoint endpoint, Endpoint other, long nanosOfOther, long nowNanos) {
         boolean quiet = endpoint.state().inFlight() + other.state().inFlight() == 0;

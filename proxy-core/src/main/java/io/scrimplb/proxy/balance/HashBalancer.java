@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class HashBalancer implements Balancer {
     /**
-     * How many slots of the hash table to try in search of a usable endpoint for a key. If none has one, all endpoints
-     * are scanned instead. That almost never happens, even with half of the endpoints unusable.
+     * If a key maps to an unavailable endpoint, we try other slots of the lookup table. After 32 slots, we search all
+     * endpoints instead.
      */
     private static final int PLACES = 32;
 
@@ -27,18 +27,14 @@ final class HashBalancer implements Balancer {
     private final AtomicInteger cursor;
 
     /**
-     * The lookup table. It takes 64 KiB, so an application gets none until its first request. Once the application has
-     * had traffic, each new balancer for it builds the table in its constructor, on the control thread. That spares
-     * requests the few milliseconds that building takes.
-     *
-     * <p>The soft reference lets the JVM discard the table when memory is low. Otherwise, untrusted members could fill
-     * the heap by announcing many applications. A discarded table is rebuilt on demand.
+     * The table that maps hashes to endpoints, built on demand. Each table takes 64 KiB. The reference is soft, so that
+     * a tenant with many applications cannot fill the heap with tables.
      */
     private volatile SoftReference<MaglevTable> table = new SoftReference<>(null);
 
     /**
-     * @param cursor a counter that outlives this balancer and is nonzero once the application has received a request.
-     *     In that case more requests are likely, so the lookup table is built now rather than on first use
+     * @param cursor shows whether the application has received a request yet; 0 means that it has not. The lookup table
+     *     is built in advance only for applications in use
      */
     HashBalancer(List<Endpoint> endpoints, HashKey key, AtomicInteger cursor) {
         this.cursor = cursor;

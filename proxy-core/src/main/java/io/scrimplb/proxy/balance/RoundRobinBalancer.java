@@ -20,9 +20,8 @@ final class RoundRobinBalancer implements Balancer {
     private static final double GOLDEN_SECTION = (Math.sqrt(5) - 1) / 2;
 
     /**
-     * Maximum number of candidates to try for the step size, which determines how evenly the endpoints are interleaved.
-     * With this limit, tests with random weights found no gap between two picks of an endpoint longer than 3 times its
-     * average gap.
+     * How many step sizes we try when looking for the most even round-robin order. In tests, 64 kept the longest gap
+     * between an endpoint's requests within three times the average gap.
      */
     private static final int MAX_STEPS_TRIED = 64;
 
@@ -96,11 +95,11 @@ final class RoundRobinBalancer implements Balancer {
     }
 
     /**
-     * Returns how many slots each pick advances in a cycle of {@code length} slots. Each endpoint owns a run of
-     * adjacent slots, so a step of 1 would send it all its requests in a row.
+     * Chooses a step size that interleaves the endpoints evenly. For example, weights 3 and 2 give the circular list
+     * AAABB. Taking every third element yields ABABA.
      *
-     * <p>The picks are spread most evenly if the continued fraction of {@code length / step} has only small terms. The
-     * golden ratio has the smallest terms of all, so the search starts from that ratio.
+     * <p>We try several steps near 62% of the length (the golden section). The step with the lowest {@code
+     * largestQuotient} score mixes most evenly.
      */
     private static int step(int length) {
         int first = (int) Math.round(length * GOLDEN_SECTION);

@@ -276,8 +276,8 @@ final class SplitBalancer implements Balancer {
     }
 
     /**
-     * Returns the group of versions to which the client is assigned: by its sticky cookie if possible, otherwise by the
-     * percentage split. Only active (non-standby) groups with endpoints are considered. Returns null if there are none.
+     * Assigns the client to a group of versions, by sticky cookie or else by percentage. Returns null if no group is
+     * serving.
      */
     private @Nullable Group groupOf(Pick pick) {
         for (Group group : serving) {
@@ -317,8 +317,8 @@ final class SplitBalancer implements Balancer {
                 return group;
             }
         }
-        // Every group counts as stopped, so the health check itself is probably misconfigured. Go by whether a group
-        // accepts connections instead: fail over only if a standby group does and no active group does.
+        // All versions appear to be down, which suggests a misconfigured health check. Choose again, this time asking
+        // only whether a version accepts connections.
         for (Group group : serving) {
             if (group.accepts()) {
                 return null;

@@ -95,9 +95,8 @@ final class StickyBalancer implements Balancer {
         if (token == null || token.equals(pick.token())) {
             return null;
         }
-        // The endpoint that responded is not the one in the client's cookie, perhaps because of a retry. If the
-        // cookie's endpoint is still usable, leave the cookie unchanged, so that the client returns to its session
-        // there.
+        // The response came from another endpoint than the sticky cookie names, perhaps after a retry. If the cookie's
+        // endpoint still works, leave the cookie alone so that the client keeps its session.
         Endpoint bound = named(pick);
         boolean lasts = bound != null
                 && !pick.isSessionLost()

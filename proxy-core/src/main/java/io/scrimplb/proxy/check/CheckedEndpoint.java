@@ -126,9 +126,8 @@ final class CheckedEndpoint implements EndpointHealth.Checker {
     }
 
     /**
-     * Restarts the health checks as soon as possible. Normally this discards the earlier results, so the endpoint must
-     * pass a new check to count as healthy. The results are kept if these are local checks, which a host runs on its
-     * own applications.
+     * Restarts the health checks, and requires the endpoint to pass a new check. As an exception, earlier results stay
+     * valid when a machine checks its own applications.
      */
     private void start() {
         if (stopped) {
@@ -156,9 +155,8 @@ final class CheckedEndpoint implements EndpointHealth.Checker {
     }
 
     /**
-     * Called when the endpoints have been redistributed among the load balancers. A load balancer that is not
-     * responsible for an endpoint checks it only about once a minute. If this one has just become responsible, its next
-     * check is therefore moved earlier.
+     * Brings the next health check forward if this load balancer has just become responsible for the endpoint.
+     * Otherwise, the check could still be a minute away.
      */
     void shareChanged() {
         ScheduledFuture<?> planned = next;

@@ -144,9 +144,8 @@ final class H2HealthHandler extends ByteToMessageDecoder {
         }
 
         /**
-         * Discards body data, since the status code has already decided the check. The flow-control window is not
-         * replenished, so a large body stalls until the check's timeout closes the connection. That does not affect the
-         * result.
+         * Ignores the body, because only the status code matters. A large body stalls harmlessly until the timeout
+         * closes the connection.
          */
         @Override
         public int onDataRead(ChannelHandlerContext ctx, int stream, ByteBuf data, int padding, boolean endOfStream) {

@@ -19,12 +19,11 @@ import java.util.function.Predicate;
 /**
  * Runs the periodic health checks of a proxy. Thread-safe.
  *
- * <p>The load balancers of a cluster can share the work. Each then checks its assigned endpoints at the configured
- * interval, and the remaining endpoints only about once a minute.
+ * <p>Load balancers can divide the endpoints among themselves. Each checks its own share at the configured interval,
+ * and the rest about once a minute.
  *
- * <p>A load balancer that finds an unhealthy endpoint notifies its peers (see {@link #doubt}). Each peer confirms the
- * report with a check of its own, because the endpoint may be unreachable from the reporter only. Until the endpoint
- * recovers, they all keep checking it, regardless of whom it is assigned to.
+ * <p>A failed check is reported to the peers; see {@link #doubt}. The fault may be local, so each peer verifies the
+ * report. All load balancers then check the endpoint until it recovers.
  */
 public final class HealthChecks {
     /**

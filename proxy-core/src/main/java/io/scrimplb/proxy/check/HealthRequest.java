@@ -130,8 +130,8 @@ public final class HealthRequest {
     }
 
     /**
-     * Returns the HTTP request to send, or ends the check and returns null. A check that needs no HTTP request ends as
-     * passed, and a check with an invalid path or host ends as failed.
+     * Returns the HTTP request to send, or null if this call has already finished the check. A connect-only check
+     * passes at once, and an invalid path or host fails at once.
      */
     private byte @Nullable [] requestHeadOrEnd(InetAddress client) {
         String path = target.check().path().orElse(null);

@@ -57,8 +57,8 @@ final class CompressionBudget {
         }
 
         /**
-         * Returns whether a compressor may allocate {@code bytes} of memory. It may if the total stays within {@code
-         * limit}, or if no memory is in use yet. The second rule lets one compressor run however small the limit is.
+         * Returns whether a compressor may allocate {@code bytes} of memory. One compressor is always allowed, however
+         * small the limit.
          */
         boolean fits(long bytes, long limit) {
             return heldBytes == 0 || heldBytes + bytes <= limit;
@@ -72,9 +72,8 @@ final class CompressionBudget {
     }
 
     /**
-     * Returns whether CPU time is available for compressing a response. The operator's applications may use up the
-     * event loop's whole budget. A tenant's must leave a quarter of it, and must also stay within that tenant's own
-     * budget.
+     * Returns whether CPU time is available for compressing a response. The last quarter of the shared budget is
+     * reserved for the operator. Each tenant also has an individual limit.
      *
      * @param tenant the application's tenant, or an empty string for the operator
      */

@@ -45,11 +45,9 @@ public final class CompressionStage implements ResponseStage {
         boolean unchanged = !value(request, "range").isEmpty() || hasNoTransform(value(request, "cache-control"));
         accepted = unchanged ? List.of() : ContentCoding.accepted(value(request, "accept-encoding"));
         List<ContentCoding> all = List.of(ContentCoding.values());
-        // Compression changes an ETag such as "a" to W/"a-gzip". Undo that in the request, so that the application
-        // recognizes the tag and can answer 304.
-        // For GET and HEAD, do so only if this response could use the same encoding. A range request, for example, is
-        // never compressed, and a 304 would make Chromium read the range from its cached gzip copy and get the wrong
-        // bytes.
+        // Turn our ETag W/"a-gzip" back into the application's "a", so that the application can answer 304. Skip this
+        // for a GET or HEAD that needs uncompressed content, such as a range request. Given a 304, Chromium wrongly
+        // reads the range from its cached gzip copy.
         boolean reads = request.methodIs("GET") || request.methodIs("HEAD");
         cachedTags = restoreTags(request, "If-None-Match", reads ? accepted : all, edits);
         restoreTags(request, "If-Match", all, edits);
@@ -74,8 +72,7 @@ public final class CompressionStage implements ResponseStage {
             return "";
         }
         HeaderEdit edit = HeaderEdit.set(name, original);
-        // We read the header from the original request. If an earlier filter has asked to remove it, skip this edit,
-        // which would add it back.
+        // Do not bring back a header that an earlier filter has removed.
         if (!edits.drops(edit.line(), 0, edit.nameLength())) {
             edits.put(edit);
         }
@@ -125,10 +122,8 @@ public final class CompressionStage implements ResponseStage {
     }
 
     /**
-     * Returns whether the response's content is suitable for compression, regardless of what this client accepts.
-     *
-     * <p>206 and 304 responses are never compressed, but they need the same {@code Vary} header as the full response,
-     * so they are tested too. Their length is ignored, and a 304 without a content type is assumed to be compressible.
+     * Returns whether the content is worth compressing, regardless of what this client accepts. A 206 or 304 is judged
+     * like the full response, because both need the same {@code Vary} header.
      */
     private static boolean isCompressible(int status, List<HttpHeader> headers, long length) {
         String coding = value(headers, "Content-Encoding");

@@ -5,9 +5,8 @@ import java.nio.ByteBuffer;
 import java.util.function.Consumer;
 
 /**
- * Compresses one response body and charges the CPU time to the {@link CompressionBudget}. If the budget runs out
- * midway, it is too late to change the {@code Content-Encoding}. The rest of the body is then sent in the blocks that
- * the compression format provides for storing data uncompressed.
+ * Compresses one response body and charges the CPU time to the {@link CompressionBudget}. If the budget runs out, the
+ * rest is sent as uncompressed blocks in the same format.
  */
 final class Compressor implements BodyTransformer {
 

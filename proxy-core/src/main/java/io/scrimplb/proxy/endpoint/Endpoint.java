@@ -66,14 +66,12 @@ public final class Endpoint {
     }
 
     /**
-     * Returns whether this is one of our own components that may serve a path other than the requested one, such as a
-     * file server with a fallback file or a child load balancer with rewrites.
+     * Returns whether this endpoint is part of Scrimp and may serve another path than requested, such as {@code
+     * /index.html} for {@code /}. If so, the proxy can ask for the final path in order to apply access rules; see
+     * {@link LocalContent#QUESTION}.
      *
-     * <p>Access filters must check the path that is really served, so the proxy first asks such an endpoint for it in a
-     * preflight request; see {@link LocalContent#QUESTION}.
-     *
-     * <p>Never send a preflight request to an ordinary application. It would treat it as a real request, before access
-     * has been checked.
+     * <p>Never ask any other endpoint. An ordinary application mistakes the question for a real request, which has not
+     * passed the access checks.
      */
     public boolean mayChangePath() {
         return content.isPresent() && content.get().mayChangePath();

@@ -184,9 +184,8 @@ public final class EndpointState {
         }
         long slowNanos = health.ejection().slowNanos(nowNanos);
         if (health.ejection().connected(nowNanos) && slowNanos > 0 && slowNanos < LOST_PACKET_NANOS) {
-            // The endpoint was marked unreachable because connecting took too long, but a connection has now succeeded.
-            // The extra delay was too short for a lost packet to be resent, so the endpoint is probably just far away.
-            // Record the full connect time, so that future attempts are given longer.
+            // The connection succeeded just after we declared the endpoint unreachable. The endpoint is probably just
+            // far away, so allow more time to connect in the future.
             connectPatience.connected(connectPatience.nanos() + slowNanos);
         }
         if (!fault.isEmpty()) {

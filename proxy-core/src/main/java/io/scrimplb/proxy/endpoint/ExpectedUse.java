@@ -29,8 +29,8 @@ public final class ExpectedUse {
     }
 
     /**
-     * Remembers the total cost of the requests in flight when a load report arrives. The report is assumed to include
-     * that cost, so estimates adjust the reported load only by later changes in the total.
+     * Called when the machine reports its measured load. The measurement already includes the running requests, so we
+     * note their estimated cost to avoid counting them twice.
      */
     void reported() {
         reportedMicroCores = microCores.get();

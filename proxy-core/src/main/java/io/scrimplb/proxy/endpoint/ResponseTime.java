@@ -17,9 +17,8 @@ public final class ResponseTime {
     static final long HALF_LIFE_NANOS = 5_000_000_000L;
 
     /**
-     * How far the average moves toward a sample that is slower than the average. With a value of 1, as in the Finagle
-     * library, one slow response would replace the average and keep traffic away from the endpoint for seconds. In a
-     * simulation with 1% slow requests, that made p99 latency 20% worse.
+     * A slow response raises the average by 30% of the difference, so that one outlier does not divert traffic for
+     * seconds. Using 100%, as Finagle does, made p99 latency 20% worse in a simulation.
      */
     private static final double RISE = 0.3;
 
@@ -30,9 +29,8 @@ public final class ResponseTime {
     private static final long SAMPLE_NANOS = 1_000_000;
 
     /**
-     * The minimum weight given to a faster-than-average sample. Such a sample is weighted by the time since the
-     * previous one, which is close to zero at high request rates. The minimum lets the average still recover quickly
-     * after one slow response.
+     * The minimum weight of a fast response in the moving average. For example, a 50 ms response lowers a 100 ms
+     * average to 90 ms or less.
      */
     private static final double FALL = 0.2;
 

@@ -40,8 +40,8 @@ public final class BoundConnections {
     }
 
     /**
-     * Takes this client's idle connection to the given endpoint, for use by the next request. Returns null if there is
-     * none, or if it is no longer usable, in which case it is closed.
+     * Removes and returns this client's idle connection to the endpoint, or null if none is usable. An unusable
+     * connection is closed.
      */
     @Nullable
     Connection take(EndpointState endpoint) {

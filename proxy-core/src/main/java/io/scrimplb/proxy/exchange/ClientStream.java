@@ -22,10 +22,7 @@ public interface ClientStream {
 
     ClientPeer peer();
 
-    /**
-     * Returns the object whose memory usage includes this stream, for the purposes of the proxy's memory limit. That is
-     * normally the stream's connection.
-     */
+    /** Returns the object that is charged for this stream's memory, normally its connection. */
     Sweepable holder();
 
     ByteBufAllocator alloc();
@@ -105,9 +102,8 @@ public interface ClientStream {
     void responseHead(ResponseHead head, RequestFacts facts, MessageBody body, boolean mayPersist);
 
     /**
-     * Returns whether the client would take any 2xx response for a successful protocol upgrade, as a WebSocket client
-     * does over HTTP/2. If so, and the endpoint answers 2xx instead of upgrading, that response must not be forwarded.
-     * Only {@link #upgraded} may report success.
+     * Returns whether the client takes any 2xx status to mean "upgrade accepted", as with WebSocket over HTTP/2. If so,
+     * never forward an ordinary 2xx response. Only {@link #upgraded} may report success.
      */
     default boolean mustUpgrade() {
         return false;

@@ -30,26 +30,18 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Prevents clients from reaching restricted content through an unrestricted URL. For example, a public URL might be
- * rewritten to {@code /admin}.
+ * rewritten to {@code /admin}, or lead to a protected index file.
  *
- * <p>The <em>destination</em> is the path that is actually served. It may result from a rewrite, or it may be a
- * <em>substitute</em> (an index or fallback file). If the proxy cannot predict the destination, it asks the endpoint.
- *
- * <p>A request that has passed the filters for its original path must also pass the following:
- *
- * <ul>
- * <li>The filters that its own route applies to the destination.
- * <li>The access filters of <em>siblings</em>, which are other applications that forward to the same server program. A
- * sibling's filters run if its route matches the destination or one of the destination's {@linkplain
- * RequestPath#aliases aliases}, ignoring case.
- * </ul>
+ * <p>The request must therefore also pass the filters for the path that is actually served. This includes the access
+ * filters of other applications on the same server ("siblings"). If the proxy cannot predict the served path, it asks
+ * the endpoint.
  *
  * <p>Each instance handles one request and is confined to an event loop.
  */
 final class DestinationCheck {
     /**
-     * The HTTP status that an endpoint returns when it answers the proxy's query about which paths it would serve for a
-     * request. See {@link LocalContent#QUESTION}.
+     * Before forwarding a request, the proxy may ask the endpoint which file it will serve. A valid answer has this
+     * HTTP status.
      */
     static final int ANSWER_STATUS = 204;
 
@@ -68,10 +60,8 @@ final class DestinationCheck {
     private static final int MAX_PREFIX_SEGMENTS = 8;
 
     /**
-     * An endpoint may serve an index or fallback file instead of the requested path. If there are at most this many
-     * candidate files, the proxy checks each for access restrictions. If there are more, it asks the endpoint which one
-     * it will serve; see {@link FileQuestion}. A tenant therefore cannot slow down requests by listing thousands of
-     * files.
+     * The maximum number of index and fallback files, such as {@code index.html}, whose access rules we check per
+     * request. If a site has more, we first ask the endpoint which file it will serve.
      */
     private static final int MAX_PREDICTED_SUBSTITUTES = 4;
 
@@ -100,8 +90,8 @@ final class DestinationCheck {
     private int passed;
 
     /**
-     * The upstreams of the latest configuration. Set only while the answer to a {@code FileQuestion} is being handled,
-     * because endpoints may have appeared while the request waited for that answer.
+     * The current upstreams, by name. They can change while we ask an endpoint which file it will serve. This map is
+     * filled only while we process the endpoint's answer.
      */
     private Map<String, Upstream> latest = Map.of();
 
@@ -132,8 +122,8 @@ final class DestinationCheck {
     }
 
     /**
-     * Returns the reply with which a child load balancer declines a request that would end up at a path for which the
-     * parent load balancer has not checked access. The parent may then try another child.
+     * Returns a reply that hands the request back to the load balancer in front of us. Use this to avoid serving a path
+     * whose access rules that load balancer has not checked.
      */
     static LocalReply notCheckedByParent() {
         return DeclineReason.UNTOUCHED.mark(LocalReply.NO_ENDPOINT);
@@ -218,9 +208,8 @@ final class DestinationCheck {
         Set<FilterChain> protecting = new LinkedHashSet<>(siblings);
         for (RequestPath.Alias alias : destination.aliases(reach)) {
             List<FilterChain> ofAlias = siblings(head, alias.path());
-            // A server may treat /index.php/admin as /admin, so the filters of /admin must apply too. Leave out the
-            // filters that cover the script's whole directory, such as a login for "/". Otherwise the operator could
-            // not exempt /index.php/public from that login by giving it a separate route.
+            // A server may treat /index.php/admin as /admin, so apply the filters of /admin too. Skip filters inherited
+            // from "/", so that a protected site can still have public paths below /index.php.
             if (!ofAlias.isEmpty()) {
                 ofAlias.removeAll(siblings(head, alias.directory()));
                 protecting.addAll(ofAlias);
@@ -231,11 +220,9 @@ final class DestinationCheck {
     }
 
     /**
-     * Returns the access filters that other applications on the same server apply to a path.
-     *
-     * <p>{@code path} is the path that the server sees, such as {@code /admin}. Filters are looked up by the path that
-     * clients request, which would be {@code /shop/admin} if a rewrite strips {@code /shop}. This method therefore
-     * prepends each prefix that a rewrite may have stripped.
+     * Returns the access filters of other routes that lead to the same path on the same server. For example, a
+     * protected {@code /shop/admin} may be rewritten to {@code /admin}. Its filters must then also apply to other
+     * requests for the server's {@code /admin}.
      */
     private List<FilterChain> siblings(RequestHead head, String path) {
         List<FilterChain> siblings = new ArrayList<>(0);
@@ -254,9 +241,8 @@ final class DestinationCheck {
     }
 
     /**
-     * Returns the leading parts of the requested path that a rewrite rule might strip before forwarding. For {@code
-     * /shop/cart/item}, these are the empty string, {@code /shop} and {@code /shop/cart}. The list stops at the
-     * greatest length that any rewrite rule for this host can match.
+     * Returns the path prefixes that a rewrite rule might strip. For {@code /shop/cart/item}, these are "", {@code
+     * /shop} and {@code /shop/cart}. Prefixes too long for any of the host's rules are omitted.
      */
     private List<String> sitePrefixes(RequestHead head) {
         int longest = routes.rewriteReach(head);
@@ -271,14 +257,12 @@ final class DestinationCheck {
     }
 
     /**
-     * Returns whether {@code other} belongs to a different application than the current request, but is served by the
-     * same server.
-     *
-     * <p>Normally this is decided by comparing the two applications' endpoints. If either has none, the server is
-     * assumed to be shared if {@code ofSite} belongs to the request's application.
+     * Returns whether {@code other} leads to the same server as this request, but under a different application name.
+     * If either application has no endpoints to compare, we guess from the URLs. For example, {@code /shop/admin}
+     * probably shares a server with {@code /shop/}.
      *
      * @param other the route to test, such as {@code /shop/admin}
-     * @param ofSite the route of the site that contains {@code other}, such as {@code /shop/}
+     * @param ofSite the route that encloses it, such as {@code /shop/}
      */
     private boolean isSibling(Route other, @Nullable Route ofSite) {
         if (isOwn(other)) {
@@ -305,8 +289,7 @@ final class DestinationCheck {
     }
 
     /**
-     * Returns whether an index or fallback file, which the endpoint may serve in place of the requested path, might be
-     * protected by access filters that this check does not include yet.
+     * Returns whether an index or fallback file might need more access checks than the requested path.
      *
      * @param name the file name; see {@link LocalContent#substitutes}
      * @param path the request path
@@ -320,9 +303,8 @@ final class DestinationCheck {
             }
             if (path.text().length() > MAX_PREDICTED_DIRECTORY_BYTES
                     || path.anyReading(directory.length(), reading -> !reading.equals(directory))) {
-                // Checking a long or ambiguous path is so expensive that an attacker could use it to overload the
-                // proxy. Assume that the file may be protected. The proxy will then ask the endpoint which file it
-                // would serve.
+                // Predicting the file for a long or ambiguous path takes CPU time that an attacker could exploit.
+                // Return true, which makes the proxy ask the endpoint for the file's name instead.
                 return true;
             }
             file = directory + file;
@@ -331,12 +313,11 @@ final class DestinationCheck {
     }
 
     /**
-     * An endpoint may serve a path other than the requested one, depending on files and rewrite rules that only it
-     * knows. This filter sends the endpoint a preliminary query to learn those paths, and checks access to them. If the
-     * application has no endpoint yet, the query waits for one.
+     * Asks the endpoint which path it will really serve, and checks access to that path. For example, {@code /docs/}
+     * may lead to a protected {@code /docs/index.php}.
      *
-     * <p>The client's request is then forwarded with a header that restricts the endpoint to the checked paths. This
-     * keeps the check valid even if the files change or a different endpoint gets the request.
+     * <p>A header on the forwarded request then restricts the endpoint to the checked paths. The check thus stays valid
+     * even if the files or the endpoint change.
      */
     private final class FileQuestion implements RequestFilter {
         @Override
@@ -349,8 +330,8 @@ final class DestinationCheck {
             ParsedRequest request = ParsedRequest.of(filtered);
             RequestHead head = request.head();
             Upstream upstream = route.upstream();
-            // If the application has no endpoint yet, wait for one. Do not wait if the request comes from a parent load
-            // balancer and has no body, because the parent can then retry it elsewhere.
+            // Wait for an endpoint, unless a parent load balancer can retry the request elsewhere. Only requests
+            // without a body can be retried.
             boolean waits = upstream.endpoints().isEmpty() && (!request.fromParent() || head.hasBody());
             if (request.hasResponder() || (!upstream.mayChangePath() && !waits)) {
                 request.editRequest(NO_SUBSTITUTE);
@@ -410,9 +391,8 @@ final class DestinationCheck {
                             : HeaderEdit.set(LocalContent.FILE_HEADER, String.join(" ", paths)));
             latest = latestSnapshot.get().upstreams();
             if (route.upstream().endpoints().isEmpty()) {
-                // The access filters of other applications on the same server also apply to this path. Those
-                // applications are found by comparing endpoints, and this one had none when the request arrived. Now
-                // that it has one, look for the filters again.
+                // The application had no endpoint when the request arrived. Now that the server is known, add the
+                // access filters of other applications on that server.
                 add(protectionOf(RequestPath.of(forwarded), request));
             }
             paths.forEach(path -> add(protectionOf(RequestPath.of(path), request)));

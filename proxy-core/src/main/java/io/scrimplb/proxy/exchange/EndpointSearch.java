@@ -116,13 +116,8 @@ public final class EndpointSearch {
     }
 
     /**
-     * Decides whether to ask the endpoint to close the connection after this request. The possible reasons are:
-     *
-     * <ul>
-     * <li>The connection starts with a PROXY header that names this client, so other clients cannot reuse it.
-     * <li>The request has a body that the endpoint may not expect, and could parse as the next request.
-     * <li>The application's settings forbid reuse.
-     * </ul>
+     * Decides whether to turn off keep-alive for this request to the endpoint. For example, a connection that starts
+     * with one client's PROXY header cannot be reused for other clients.
      *
      * @param bound whether the endpoint connection is reserved for this client
      */
@@ -159,8 +154,8 @@ public final class EndpointSearch {
      * trusted proxy carries many clients on one connection, so its clients are identified by their forwarded addresses.
      */
     public Object sender() {
-        // client().address() is a byte array, so equals() compares it by identity. Each connection has its own array,
-        // so two connections get different keys even if they come from the same IP address.
+        // The array from address() identifies the connection rather than the IP address. Each connection has its own
+        // array, and equals() compares arrays by identity.
         return Objects.requireNonNullElse(accounting.forwardedClient(), client().address());
     }
 
@@ -323,9 +318,8 @@ public final class EndpointSearch {
     }
 
     /**
-     * Stops waiting for this request's remaining connection attempts. If the endpoints use the PROXY protocol, the
-     * attempts are cancelled, because each connection is tied to this client. Otherwise they continue in the
-     * background, so that other requests can use the connections.
+     * Stops waiting for this request's other connection attempts. They normally finish in the background for other
+     * requests to use. With the PROXY protocol, connections cannot be shared, so the attempts are cancelled.
      */
     private void stopOthers() {
         if (!race.isEmpty()) {

@@ -99,10 +99,10 @@ public interface EndpointStream {
     void release(boolean reusable);
 
     /**
-     * Keeps the endpoint connection for the exclusive use of the current client's later requests, instead of returning
-     * it to the pool. Call this after a complete response, in place of {@code release}.
+     * Reserves the endpoint connection for this client's later requests. Call this instead of {@code release}, after a
+     * complete response.
      *
-     * @return the connection, or null if this kind of stream cannot be kept and has been released instead
+     * @return the connection, or null if reserving is unsupported. In that case, the stream is released
      */
     default BoundConnections.@Nullable Connection bind() {
         release(false);

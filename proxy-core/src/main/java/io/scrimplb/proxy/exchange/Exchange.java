@@ -58,9 +58,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Exchange {
     /**
-     * How long to wait for the {@linkplain BodyStart first bytes of the request body} before forwarding the head
-     * without them. The bytes are inspected to prevent request smuggling: if the endpoint could mistake the body for
-     * another request, its connection must not be reused.
+     * The maximum time to delay a request while waiting for the {@linkplain BodyStart first bytes of its body}. These
+     * bytes are checked for signs of request smuggling. After a suspicious body, the endpoint connection is not reused.
      */
     private static final long BODY_START_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
@@ -93,8 +92,8 @@ public final class Exchange {
     private @Nullable Exchange subrequest;
 
     /**
-     * Whether endpoint selection is postponed until the first bytes of the request body arrive. If those bytes resemble
-     * another request, the endpoint connection must not be reused, to prevent request smuggling.
+     * Whether we are waiting for the start of the request body before choosing an endpoint. The first bytes are checked
+     * for signs of request smuggling.
      */
     private boolean awaitsBody;
 
@@ -297,8 +296,8 @@ public final class Exchange {
         // leave the choice of framing until the body is sent.
         request.begin(head, responder == null && upstream.connection().protocol() == EndpointProtocol.HTTP);
         request.limit(facts);
-        // If isQuestion is set, this is not a client's request: the proxy is only asking an endpoint which path it
-        // would serve. Use a copy of the balancer, so that the query does not disturb the round-robin order.
+        // Internal lookups, such as asking which file a URL maps to, must not disturb the round-robin order of real
+        // requests. Run these lookups on a copy of the upstream.
         Upstream among = facts.isQuestion ? upstream.copy() : upstream;
         search.begin(among, snapshot().connectTimeout(upstream), from.peer(), from.listener(), head.hasBody());
         search.describe(head, proxies());
@@ -385,8 +384,8 @@ public final class Exchange {
     }
 
     /**
-     * Returns whether the exchange continues when the client has ended its output. A load balancer does that only to
-     * abort a request, so a script must then be released.
+     * Returns whether to send the response although the client has shut down its sending side. Ordinary clients may do
+     * that after a complete request, but a load balancer does so only to abort.
      */
     public boolean survivesHalfClose() {
         return request.isDiscarding() || (request.done() && !isFromLoadBalancer());
@@ -681,8 +680,7 @@ public final class Exchange {
             transform(stages, Unpooled.EMPTY_BUFFER, Step.FLUSH);
         }
         to.flush();
-        // Small writes reach the client's socket only when flushed, so the flush may have filled it. If so, pause
-        // reading from the endpoint.
+        // Pause reading from the endpoint if the flush has filled the client's socket buffer.
         followClient();
     }
 
@@ -860,11 +858,10 @@ public final class Exchange {
     }
 
     /**
-     * Checks on an endpoint that has not begun to respond. If its host is unreachable or the retry timeout has expired,
-     * moves the request to another endpoint, provided that one is available and resending is safe. If the request
-     * cannot be moved, it fails only if the endpoint is both unreachable and no longer configured.
+     * Rescues a request from an unresponsive endpoint by resending it elsewhere, if that is safe. The request fails
+     * only as a last resort, when its endpoint is both unreachable and no longer configured.
      *
-     * @return true if the request was moved or has failed, false if it keeps waiting
+     * @return true if the request was resent or has failed, false if it keeps waiting
      */
     private boolean leftEndpoint(EndpointStream from) {
         if (progress.responseStarted() || progress.hasInterims() || from.answering()) {
@@ -879,8 +876,8 @@ public final class Exchange {
             tryNextEndpoint();
             return true;
         }
-        // The request could not be moved to another endpoint. Keep waiting even if the host is unreachable, since it
-        // may recover, unless the endpoint has also been removed from the configuration.
+        // An unreachable host may recover, so give up only if the endpoint has also been removed from the
+        // configuration.
         if (gone && from.endpoint().retired()) {
             fail(LocalReply.UPSTREAM_TIMEOUT);
             return true;
@@ -1102,8 +1099,8 @@ public final class Exchange {
         EndpointStream reuse(Endpoint endpoint, Exchange exchange, long maxIdleNanos);
 
         /**
-         * Returns a stream on an endpoint connection that {@link EndpointStream#bind} reserved for this client, as NTLM
-         * authentication requires. Only HTTP/1.1 connections can be reserved, so the default implementation throws.
+         * Reuses a connection reserved for this client by {@link EndpointStream#bind}, for example for NTLM
+         * authentication. Only HTTP/1.1 supports this, so the default implementation throws.
          */
         default EndpointStream reuse(BoundConnections.Connection bound, Exchange exchange) {
             throw new UnsupportedOperationException();

@@ -89,9 +89,8 @@ final class ExchangeProgress {
         if (!responseStarted && interims > MAX_INTERIMS) {
             return LocalReply.BAD_RESPONSE;
         }
-        // Measure how long the exchange has been stalled. Output delivered on the client's connection normally counts
-        // as progress. However, if this request is still being uploaded and has no response yet, any such output
-        // belongs to other requests on the connection, so ignore it.
+        // Measure how long this request has made no progress. While we are only uploading, ignore data sent to the
+        // client, because it belongs to other requests on the same connection.
         long still = watch.still(responseStarted || request.done() ? client.pendingMark() : 0, nowNanos);
         boolean clientReads = responseStarted && !client.isWritable();
         if (!clientReads) {

@@ -196,9 +196,8 @@ final class FilterRunner extends ParsedRequest {
     }
 
     /**
-     * Returns the counters in which to record this request: its route's, or its listener's if no route matched. Returns
-     * null if the listener's are needed but it has been removed. Also returns null for an internal query about how a
-     * path would be rewritten, which is not client traffic.
+     * Returns the route's counters, or the listener's counters for an unrouted request. Returns null when there is
+     * nothing to count, as for an internal path query or a removed listener.
      */
     @Nullable
     RequestCounters counters() {
@@ -282,8 +281,8 @@ final class FilterRunner extends ParsedRequest {
         for (RequestFilter filter = check.next(); filter != null; filter = check.next()) {
             if (!passes(filter, FilterChain.EMPTY, 0)) {
                 if (held == null && reply != null && reply.cause() == null && reply.status() >= 500) {
-                    // A filter has deliberately blocked the path that would be served, using a 5xx status. Detach the
-                    // request from its route, or the reply would be counted as an error of that route's application.
+                    // This 5xx comes from a filter that blocks the path on purpose. Clear the route, so that the reply
+                    // is not counted as an application error.
                     route = null;
                 }
                 return false;

@@ -71,8 +71,8 @@ final class HeldRequest implements SuspendedRequest {
     }
 
     /**
-     * Returns true if the request was suspended before any filter ran, and false if a filter suspended it. In the first
-     * case, it is waiting either for outdated routes to be refreshed or for the {@link RequestPacer} to let it start.
+     * Returns true if the request was suspended before any filter ran. This happens when the routing table is out of
+     * date, or when the {@link RequestPacer} is throttling the client.
      */
     boolean awaitsRoutes() {
         return chain == null;

@@ -19,8 +19,8 @@ import java.util.List;
  */
 public interface LoopCall extends Responder.Call {
     /**
-     * Returns the request's event loop, on which the responder may set timers and open channels. Although their
-     * callbacks already run on this loop, they must still wrap any use of this {@code LoopCall} in {@link #execute}.
+     * Returns the request's event loop, on which the responder can run timers and open channels. Even on this loop,
+     * timer and channel callbacks must use this {@code LoopCall} only through {@link #execute}.
      */
     EventLoop eventLoop();
 

@@ -55,9 +55,8 @@ public final class OutgoingRequest {
         maxBytes = Long.MAX_VALUE;
         kept = true;
         idempotent = head.idempotent();
-        // Buffer the body only if the request could be retried. An idempotent request is always safe to retry. Any
-        // other request is safe only if the endpoint reports that it did not process it. An HTTP/2 endpoint can report
-        // this, but an HTTP/1.1 endpoint cannot.
+        // Buffer the body only if a retry is possible. Over HTTP/1.1, this requires an idempotent request. Over HTTP/2,
+        // even a POST can be retried if the endpoint refuses it unprocessed.
         worthKeeping = !framed || idempotent;
         unframed = !framed && head.unknownLength();
         contentLength = head.lines.contentLength;
@@ -68,8 +67,8 @@ public final class OutgoingRequest {
             bodyStart = BodyStart.LIKE_A_REQUEST;
         }
         boolean unknownLength = head.lines.contentLength == HeaderLines.NO_LENGTH;
-        // An HTTP/2 client marks the end of the body by ending its stream, so read until then. The exception is a body
-        // that has a Content-Length and goes to an HTTP/1.1 endpoint: it is complete after that many bytes.
+        // Forward an HTTP/2 body until its stream ends. The exception is a body with a Content-Length going to an
+        // HTTP/1.1 endpoint, where we must count the bytes.
         if (head.http2 && !head.endsStream && (unknownLength || !framed)) {
             body.untilEnd(framed, true);
         } else if (head.lines.chunked) {
@@ -95,9 +94,11 @@ public final class OutgoingRequest {
     }
 
     /**
-     * Returns whether the start of the body could pass for an HTTP request. An endpoint that leaves such a body unread
-     * would treat it as the next request on the connection, which allows request smuggling. An HTTP/1.1 connection may
-     * therefore be reused only if this method returned {@link BodyStart#HARMLESS} when the head was sent.
+     * Returns whether the body starts like an HTTP request. A server that ignores the body could run it as a second,
+     * smuggled request.
+     *
+     * <p>Call this when sending the headers. Unless the result is {@link BodyStart#HARMLESS}, do not reuse the HTTP/1.1
+     * connection.
      */
     public BodyStart bodyStart() {
         return bodyStart;
@@ -147,7 +148,9 @@ public final class OutgoingRequest {
         }
     }
 
-    /** Stops parsing the body. An HTTP/1.x request then never ends, so no later byte can start another request. */
+    /**
+     * Discards all further input without parsing it, so that leftover body bytes cannot be mistaken for a new request.
+     */
     void startDiscarding() {
         discarding = true;
     }

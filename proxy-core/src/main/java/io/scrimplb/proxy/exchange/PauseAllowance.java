@@ -9,23 +9,19 @@ import io.scrimplb.proxy.transport.Loop;
 import java.net.InetAddress;
 
 /**
- * Lets a client pause one download for longer than the idle timeout, as video players do. Before a timer aborts a
- * response that the client has stopped reading, it asks this object whether the pause is allowed. Confined to the
- * connection's event loop.
- *
- * <p>The object stays in use after the whole response has been received from the endpoint, because the client may pause
- * while the last bytes are still in the proxy's buffers.
+ * Lets a client pause a download for longer than the idle timeout, as video players do. The allowance applies until the
+ * client has read the last buffered byte. Confined to the connection's event loop.
  */
 public final class PauseAllowance {
     /**
-     * A client may pause a download for longer than the idle timeout only if the response is at least this large. Any
-     * client can buffer a smaller response whole, and so has no legitimate reason to pause it.
+     * Only downloads of at least 16 KiB may pause for longer than the idle timeout. Smaller responses fit in any
+     * client's buffer, so there is no reason to pause.
      */
     static final int MIN_RESPONSE_BYTES = 16 * 1024;
 
     /**
-     * How many bytes of a response a client must have read before it may pause for longer than the idle timeout. A
-     * client that stops sooner is not pausing a download, but has refused the data from the start.
+     * A client must read at least 1 KiB to qualify for a long pause. This excludes clients that never started
+     * downloading.
      */
     private static final int MIN_TAKEN_BYTES = 1024;
 
@@ -36,9 +32,8 @@ public final class PauseAllowance {
     private final long limitNanos;
 
     /**
-     * The number of the sweep (periodic timeout check) that last updated {@link #admitted}. Each sweep counts the
-     * paused downloads in order to limit them. If several timers ask about this download during one sweep, the first
-     * answer is reused, so that it counts only once.
+     * The last round of timeout checks that counted this download toward the limit on paused downloads. Prevents
+     * counting the download twice in one round.
      */
     private long decidedSweep = -1;
 
@@ -79,7 +74,8 @@ public final class PauseAllowance {
             decidedSweep = loop.memory().sweeps();
             boolean gone = HostSilence.isPausedClientGone(connection);
             if (gone) {
-                // If only an HTTP/2 stream ended, the kernel would retransmit the last frames for minutes.
+                // The client is gone, so reset the whole connection. Merely ending an HTTP/2 stream leaves the kernel
+                // retransmitting for minutes.
                 loop.executor().execute(() -> LingeringClose.reset(connection));
             }
             admitted = !gone && loop.memory().admitLongPause(ClientAddresses.clientKey(client), loop.now());

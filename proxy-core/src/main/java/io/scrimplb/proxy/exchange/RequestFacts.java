@@ -70,9 +70,8 @@ public final class RequestFacts {
     DestinationCheck destination;
 
     /**
-     * Whether this request only asks a file server or child load balancer which path it would serve, such as {@code
-     * /docs/index.html} for {@code /docs/}. The proxy needs the answer to check access to that path. The query itself
-     * bypasses the access filters, so it must never be forwarded to an application.
+     * Whether this is an internal query for the path actually served, such as {@code /docs/index.html} for {@code
+     * /docs/}. Such queries bypass the access filters and must never reach an application.
      */
     boolean isQuestion;
 
@@ -103,16 +102,14 @@ public final class RequestFacts {
     byte @Nullable [] forwardedClient;
 
     /**
-     * The client address that replaces the whole {@code X-Forwarded-For} header, or null to build the header as usual.
-     * It is set for a request from a trusted sender that comes from a parent load balancer or goes to a child load
-     * balancer.
+     * The client address to send as the only value of {@code X-Forwarded-For}, or null to build the header as usual.
+     * Used when a request passes through a chain of our own load balancers.
      */
     byte @Nullable [] treeClient;
 
     /**
-     * Records whether a parent load balancer sent the request, and which client address to forward. When load balancers
-     * are chained, the first one determines the client address and the others pass it on unchanged. Only the first one
-     * knows which proxies in front of it can be trusted.
+     * Records whether a parent load balancer sent the request, and which client address to forward. In a chain, only
+     * the outermost load balancer can identify the client. The others pass that address on unchanged.
      */
     void inTree(boolean sentByParent, Upstream to, InetAddress client, boolean trusted) {
         fromParent = sentByParent;

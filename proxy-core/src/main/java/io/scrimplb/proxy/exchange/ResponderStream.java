@@ -53,8 +53,8 @@ public final class ResponderStream implements EndpointStream {
     private final Responder responder;
 
     /**
-     * The endpoint that was selected for the request, if the responder serves as an application's endpoint. Null if a
-     * filter or listener supplied the responder, in which case no endpoint was selected.
+     * The endpoint that the balancer picked, such as a directory served by the proxy itself. Null if a filter or
+     * listener is answering the request.
      */
     private final @Nullable Endpoint endpoint;
 
@@ -287,8 +287,8 @@ public final class ResponderStream implements EndpointStream {
     }
 
     /**
-     * Returns whether the response has begun, which rules out a retry on another endpoint. If the responder belongs to
-     * a filter or listener, there is no other endpoint to try, so the result is always true.
+     * Returns true if the request cannot be retried on another endpoint. A retry is impossible once the response has
+     * begun. It is also impossible when a filter or listener answers the request directly.
      */
     @Override
     public boolean answering() {
@@ -296,9 +296,8 @@ public final class ResponderStream implements EndpointStream {
     }
 
     /**
-     * Always returns true. On a connection that is not reused, a long wait suggests that the endpoint has no worker
-     * free to accept it. That diagnosis must not apply to a responder, which runs inside the proxy and has no
-     * connection.
+     * Reports the connection as reused, so that a slow response is not mistaken for a failure to connect. A responder
+     * runs inside the proxy and needs no real connection.
      */
     @Override
     public boolean reused() {

@@ -37,11 +37,8 @@ final class TreeRetryPolicy {
     }
 
     /**
-     * Returns whether a request that has found no working endpoint should go back to the parent load balancer, which
-     * can try another child.
-     *
-     * <p>Returns false if the endpoints are only full, paused or asleep, since the request can wait for them here. Also
-     * returns false if an earlier attempt reached an endpoint, which may have processed the request.
+     * Returns whether to hand the request back to the parent load balancer, so that it can try another child. We do
+     * this if our endpoints are down, but not if they are just busy or asleep. The request must also be safe to resend.
      */
     boolean waitsAtParent() {
         return parentCanResend
@@ -52,11 +49,8 @@ final class TreeRetryPolicy {
     }
 
     /**
-     * Returns the error reply for a failed request. If the request came from a parent load balancer, the reply is
-     * marked so that the parent may retry on another child.
-     *
-     * <p>The mark is left off if an endpoint received the request without answering and this load balancer has already
-     * retried it. Otherwise, retries would multiply at each level of the load balancer tree.
+     * Marks an error reply so that the parent load balancer may retry the request elsewhere. An unanswered request that
+     * we have already retried gets no mark. This keeps retries from multiplying across tiers of load balancers.
      */
     LocalReply reply(LocalReply failure) {
         if (!fromParent) {
@@ -69,20 +63,19 @@ final class TreeRetryPolicy {
     }
 
     /**
-     * Checks whether the response comes from a child load balancer that has declined the request. Also removes the
-     * header that signals this. Call this after all filters have added their header edits, so that none can add the
-     * header back.
+     * A child load balancer can set a response header to make us retry the request elsewhere. This method reads and
+     * removes that header. Call it after all filters, so that no filter can add the header back.
      *
      * @param edits the edits to the response headers
-     * @return the child's reason, or null if the request was not declined or cannot be resent to another endpoint
+     * @return the reason given in the header, or null if there is none or the request cannot be resent
      */
     @Nullable
     DeclineReason read(ResponseHead head, HeaderEdits edits) {
         Endpoint endpoint = attempt.endpoint();
         DeclineReason reason = endpoint != null && endpoint.isChild() ? DeclineReason.of(head) : null;
         if (reason != null || fromParent) {
-            // A child load balancer declines a request with a response header that makes its parent retry elsewhere.
-            // Never pass that header on, or an application or filter could forge it to trigger a retry.
+            // Strip the header that tells a parent load balancer to retry elsewhere. Otherwise, an application or
+            // filter could forge it.
             edits.put(DeclineReason.REMOVAL);
         }
         return reason != null && request.mayResend(reason != DeclineReason.UNANSWERED) ? reason : null;

@@ -225,11 +225,10 @@ final class UpstreamPreview {
     }
 
     /**
-     * Explains to the user how a balancing policy would choose an endpoint.
+     * Describes a balancing policy for the user.
      *
      * @param cookie the name of the sticky cookie
-     * @param rating the score of any one endpoint. It shows whether a policy that balances by CPU and memory use
-     *     actually has those figures
+     * @param rating the score of one endpoint, used only to see whether CPU and memory measurements are available
      */
     private static String describePolicy(
             BalancePolicy policy, String cookie, RequestView request, Optional<Rating> rating) {

@@ -25,9 +25,8 @@ import java.util.stream.Stream;
  */
 public final class ChildRewrites {
     /**
-     * Maximum number of prefix rewrites per application that a child load balancer reports to its parent. If there are
-     * more, the report is marked as incomplete, and the parent's access checks assume that any path could be rewritten
-     * to a protected one.
+     * A child load balancer reports at most 30 path rewrites per application. If there are more, the parent cannot tell
+     * where a URL leads. It then assumes that any URL may reach a protected page.
      */
     public static final int MAX_PREFIXES = 30;
 
@@ -47,8 +46,7 @@ public final class ChildRewrites {
         boolean changesBelow = application.endpoints().stream()
                 .flatMap(endpoint -> endpoint.content().stream())
                 .anyMatch(LocalContent::mayChangePath);
-        // The parent load balancer needs no list of rewrites if neither our filters nor the endpoints change request
-        // paths, or if the application has no endpoints at all.
+        // No rewritten path can reach an endpoint, so there is nothing to report to the parent load balancer.
         if (!(rewritesPaths || changesBelow) || application.endpoints().isEmpty()) {
             return Optional.empty();
         }

@@ -12,26 +12,21 @@ import java.util.Map;
 import java.util.SplittableRandom;
 
 /**
- * Holds the token buckets for all rate limits of a proxy. Thread-safe, except for {@link #newLimit} and {@link #use}.
+ * Holds the token buckets for all rate limits of a proxy. Each tenant has its own table, so tenants cannot evict each
+ * other's clients. Thread-safe, except for {@link #newLimit} and {@link #use}.
  *
- * <p>Each tenant has a separate 128 KiB table of buckets, so tenants cannot evict each other's clients. Rate limits
- * that belong to no tenant share a 1 MiB table.
+ * <p>To enforce limits across the cluster, load balancers {@linkplain #report report} their request counts to each
+ * other. A report can overdraw a bucket, making the client wait longer.
  *
- * <p>Limits are cluster-wide. Load balancers {@linkplain #report report} their request counts to each other, and deduct
- * the reported requests from their own buckets. If a bucket is already empty when a report arrives, its balance goes
- * negative, and the client has to wait longer for it to refill.
- *
- * <p>Based on the global token bucket of Raghavan et al., "Cloud Control with Distributed Rate Limiting" (2007),
- * section 3.1.
+ * <p>Based on Raghavan et al., "Cloud Control with Distributed Rate Limiting" (2007), section 3.1.
  */
 public final class ClientRates {
     /** Time between two calls of {@link #report}. */
     public static final Duration REPORT_PERIOD = Duration.ofMillis(100);
 
     /**
-     * Maximum number of clients whose request counts fit in one report to the other load balancers. The rate limits of
-     * tenants may use only half of the entries, so that they cannot crowd out the rate limits of the cluster's
-     * operator.
+     * Maximum number of clients in one usage report to the other load balancers. Half of the entries are reserved for
+     * the operator's rate limits.
      */
     public static final int MAX_REPORTED = 1024;
 

@@ -53,8 +53,8 @@ final class ConditionMatcher {
          */
         LITERAL,
         /**
-         * Matches strictly: if applications could interpret the request in several ways, all of them must meet the
-         * condition. Used for {@code unless}, so that an ambiguous path cannot exempt a request from a filter.
+         * Matches only if every possible interpretation of the request meets the condition. Used for {@code unless}, so
+         * that an ambiguous path cannot bypass a filter.
          */
         NARROW
     }
@@ -103,11 +103,11 @@ final class ConditionMatcher {
     }
 
     /**
-     * Returns a copy of this condition with {@code change} applied to its path prefixes and exact paths.
+     * Returns a copy with {@code change} applied to the path prefixes and exact paths.
      *
      * @param change returns the new path, or null to drop the path
-     * @return the copy, or null if the condition has no paths. Also null if {@code change} drops all prefixes or all
-     *     exact paths, because the resulting empty list would mean "any path"
+     * @return the copy, or null if this condition has no paths. Also null if {@code change} drops all prefixes or all
+     *     exact paths
      */
     @Nullable
     ConditionMatcher withPaths(Function<String, @Nullable String> change) {
@@ -212,9 +212,8 @@ final class ConditionMatcher {
     /**
      * Returns whether a path ends in one of the configured suffixes.
      *
-     * <p>A path can be ambiguous: only some applications treat {@code a.css;v=1} as a CSS file. If in doubt, the filter
-     * should run. Such a path therefore matches a {@code when} condition, which enables the filter, but not an {@code
-     * unless} condition, which skips it.
+     * <p>Applications disagree on whether a path like {@code a.css;v=1} ends in {@code .css}. To be safe, we give the
+     * answer that makes the filter run: true for {@code when}, false for {@code unless}.
      */
     boolean fitsSuffix(RequestPath path) {
         if (suffixes.isEmpty()) {
@@ -227,9 +226,8 @@ final class ConditionMatcher {
         if (anyNameHasSuffix(path.fullyDecoded(), colonEndsName)) {
             return true;
         }
-        // The check above used a path that was percent-decoded repeatedly, but an application may decode only once.
-        // That matters for a suffix that begins with a hex digit, such as "db". Decoded once, "a%25db" is "a%db" and
-        // has the suffix. Decoded again, "%db" becomes a single byte. So check the other interpretations too.
+        // Repeated percent-decoding can hide a suffix, so check the other interpretations too. For example, "a%25db"
+        // ends in "db" when decoded once, but not when decoded twice.
         return path.text().indexOf('%') >= 0
                 && suffixes.stream().anyMatch(suffix -> HexFormat.isHexDigit(suffix.charAt(0)))
                 && path.anyReading(path.text().length(), other -> anyNameHasSuffix(other, colonEndsName));
@@ -267,9 +265,8 @@ final class ConditionMatcher {
     }
 
     /**
-     * Returns whether the name of the requested file has one of the configured suffixes. The file is the path's last
-     * segment, unless an earlier segment ends in {@code .php}. PHP servers treat {@code /a.php/b.css} as a request for
-     * the script {@code a.php}, so that name is tested instead.
+     * Returns whether the requested file's name has one of the configured suffixes. For {@code /a.php/b.css}, the file
+     * is {@code a.php}, because PHP servers run that script.
      */
     private boolean resourceHasSuffix(String path) {
         int script = path.toLowerCase(Locale.ROOT).indexOf(SCRIPT + "/");
@@ -278,8 +275,8 @@ final class ConditionMatcher {
 
     private boolean anyNameHasSuffix(String path, boolean colonEndsName) {
         int start = 0;
-        // The end index of the file name being scanned. Some applications ignore blanks and dots at the end of a name,
-        // so trailing blanks are not counted. If "lenient" is set, neither are trailing dots.
+        // The end of the current file name, excluding trailing blanks. Lenient matching also excludes trailing dots,
+        // because some applications treat "a.php." as "a.php".
         int end = 0;
         byte[] bytes = path.getBytes(ISO_8859_1);
         for (int i = 0; i <= bytes.length; i++) {

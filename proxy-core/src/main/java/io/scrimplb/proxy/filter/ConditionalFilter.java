@@ -83,20 +83,18 @@ final class ConditionalFilter implements RequestFilter {
         if (protects) {
             forDestination.add(new Rule(written.when, exceptionsAfter(rewrites)));
         }
-        // If the filter restricts a path, also apply it to the rewritten form of that path. Do not do this for filters
-        // that only edit headers: a header might grant a privilege, which must not spread to other paths.
+        // Protection follows rewrites: if /shop/admin needs a login and is rewritten to /admin, then /admin needs one
+        // too. Ordinary filters do not follow rewrites, because they might add a privileged header to the wrong
+        // requests.
         if (spec.filter().protection() != Protection.NONE) {
             rewrites.forEach(rewrite -> addRuleAfter(rewrite.filter()));
         }
     }
 
     /**
-     * Returns the exemptions ({@code unless} conditions) to test against a request's path after rewriting. These are
-     * the configured exemptions plus their rewritten forms. For example, if {@code /sync/api} is exempt and a rewrite
-     * strips {@code /sync}, then the resulting path {@code /api} must be exempt too.
-     *
-     * <p>No rewritten form is added for a rewrite that has its own {@code when} condition on the path, because that
-     * could extend an exemption to a protected path.
+     * Returns the filter's {@code unless} conditions, plus copies for the rewritten paths. Suppose that {@code
+     * /sync/api} is exempt from the login and is rewritten to {@code /api}. The access check after the rewrite must
+     * then exempt {@code /api} too.
      */
     private List<ConditionMatcher> exceptionsAfter(List<PrefixRewrite> rewrites) {
         Stream<ConditionMatcher> moved = rewrites.stream()
@@ -111,11 +109,8 @@ final class ConditionalFilter implements RequestFilter {
     }
 
     /**
-     * Extends this filter's protection to rewritten paths. For example, if the protected path {@code /a/admin} is
-     * rewritten to {@code /admin}, then any request that ends up at {@code /admin} is protected too.
-     *
-     * <p>The exception is a protected path that is rewritten to {@code /}. Paths match by prefix, so protecting {@code
-     * /} would also restrict the application's public paths.
+     * Extends this filter to rewritten paths. For example, if a protected {@code /a/admin} is rewritten to {@code
+     * /admin}, both are protected. A rewrite to {@code /} is skipped, to avoid restricting the whole application.
      */
     private void addRuleAfter(RewriteFilter rewrite) {
         ConditionMatcher when = written.when.withPaths(path -> {
@@ -172,12 +167,10 @@ final class ConditionalFilter implements RequestFilter {
     }
 
     /**
-     * Evaluates the conditions a second time, against the path that will actually be served. This keeps a client from
-     * bypassing a protective filter, such as a login or a limit, by requesting a path that is rewritten to a protected
-     * one.
+     * Rechecks the conditions against the final path, so that a rewrite cannot bypass a login or limit.
      *
      * @param destination the path that will be served
-     * @return the filter to run, or null if the conditions do not match or the filter is not protective
+     * @return the protective filter to run, or null if none applies
      */
     @Nullable
     RequestFilter forDestination(ParsedRequest request, RequestPath destination) {
@@ -232,9 +225,9 @@ final class ConditionalFilter implements RequestFilter {
         if (mismatch != null) {
             return new Verdict(null, mismatch);
         }
-        // A path can be interpreted in several ways, so paths are tested later, once per interpretation. First test the
-        // other parts of each "unless" condition. exemptions[i] becomes the verdict to use if the path of condition i
-        // also matches, or stays null if that condition is already ruled out.
+        // First rule out the "unless" conditions that fail regardless of the path, for example on the HTTP method.
+        // Their array elements stay null. Only the remaining conditions are tested against each way of decoding the
+        // path.
         @Nullable Verdict[] exemptions = new Verdict[rule.unless.size()];
         int reach = rule.when.reach(path);
         for (int i = 0; i < exemptions.length; i++) {

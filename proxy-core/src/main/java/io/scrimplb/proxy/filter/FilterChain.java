@@ -59,8 +59,8 @@ public final class FilterChain {
     static final int MAX_REWRITTEN_PATHS = 4096;
 
     /**
-     * The length in bytes that we assume for a rewritten path prefix when a child load balancer has not told us all its
-     * rewrite rules. This is the worst case, since no route's path can be longer.
+     * A child load balancer may have rewrite rules that we do not know. We assume that such a rule changes at most the
+     * first 1,024 bytes of a path.
      */
     private static final int UNKNOWN_REWRITE_REACH = 1024;
 
@@ -71,8 +71,8 @@ public final class FilterChain {
     public static final FilterChain EMPTY = new FilterChain(List.of(), List.of(), List.of(), true);
 
     /**
-     * Stands in for any {@code respond} filter that denies access when we compare the access restrictions of two
-     * chains. Two denials thus count as equal even if their error texts differ.
+     * When we compare the protection of two routes, this value stands for any {@code respond} filter that denies
+     * access. The wording of the error page then makes no difference.
      */
     private static final FilterSpec CLOSED = new RespondSpec(403, "", RespondSpec.PLAIN_TEXT, "");
 
@@ -374,8 +374,8 @@ public final class FilterChain {
     }
 
     /**
-     * Returns whether this chain has any protective filter that the other chain lacks. A filter is protective if it
-     * restricts access, or if it overwrites or removes a request header and so keeps clients from forging that header.
+     * Returns whether this chain has any protection that the other chain lacks. Examples are requiring a password and
+     * stripping a forgeable request header.
      *
      * @param others the other chain, or null for no filters
      */
@@ -393,10 +393,9 @@ public final class FilterChain {
     }
 
     /**
-     * Runs only the rewrite filters on {@code request}, so that the caller can then read from it the path that the
-     * application would receive.
+     * Applies only the rewrite filters, to determine the path that the application will see.
      *
-     * @return null normally, or the reply if a filter answers the request itself, for example with a redirect
+     * @return a filter's reply, such as a redirect, or null if there is none
      */
     public @Nullable LocalReply applyRewrites(ParsedRequest request) {
         for (RequestFilter each : filters) {
@@ -456,8 +455,10 @@ public final class FilterChain {
     }
 
     /**
-     * Adds to {@code to} this chain's access filters that apply to the path {@code destination}. A request that matched
-     * another route may end up at that path, for example through a rewrite, and must not bypass these filters.
+     * Collects the access filters that protect {@code destination}, so that a rewrite from another route cannot bypass
+     * them.
+     *
+     * @param to receives the filters
      */
     public void addAccessProtection(ParsedRequest request, RequestPath destination, List<RequestFilter> to) {
         for (RequestFilter each : accessProtection) {

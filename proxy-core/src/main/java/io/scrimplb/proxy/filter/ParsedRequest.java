@@ -56,11 +56,10 @@ public abstract class ParsedRequest implements FilteredRequest {
     }
 
     /**
-     * Returns the value of {@link LocalContent#FILE_HEADER}, or null if that header is absent or the sender is not a
-     * parent load balancer.
+     * Returns the paths that a parent load balancer has allowed this request to access, as sent in {@link
+     * LocalContent#FILE_HEADER}. Returns null if no parent sent that header.
      *
-     * <p>In a normal request, the value lists the paths that passed the parent's access checks. The header can instead
-     * mark the request as a query, which only asks what the path would be after rewriting.
+     * <p>The value may instead be a marker that asks us which path we are going to serve.
      */
     public final @Nullable String checkedByParent() {
         return fromParent() ? head().firstValue(FILE_HEADER) : null;
@@ -77,10 +76,7 @@ public abstract class ParsedRequest implements FilteredRequest {
     /** Makes the client use a new connection for future requests. Requests in progress are completed. */
     public void retireConnection() {}
 
-    /**
-     * Records the user that a filter has authenticated, so that the name can be passed on if a script, such as a PHP
-     * page, handles the request.
-     */
+    /** Records the authenticated user's name, for use by scripts such as PHP pages. */
     public void setUser(String scheme, String name) {}
 
     /** Asks for compression of the response, or forbids it. */
@@ -103,27 +99,27 @@ public abstract class ParsedRequest implements FilteredRequest {
     public abstract HeaderEdits responseEdits();
 
     /**
-     * Returns the object in which filters store a rewritten path or host, creating it on first use. That object later
-     * reverses the rewrite in the response's {@code Location} header and cookies.
+     * Returns the record of this request's path and host rewrites, creating it on first use. The proxy needs this
+     * record to correct the response's {@code Location} header and cookies.
      */
     public abstract RewrittenTarget rewrite();
 
     /**
-     * Suspends this request and sends a subrequest. An HTTP error status does not count as a failure: the subrequest
-     * fails only if the upstream sends no valid response or the client disconnects.
+     * Suspends this request and sends a subrequest. Any valid response counts as a success, even a 500. The subrequest
+     * fails if no valid response arrives or the client disconnects.
      *
-     * @param then called exactly once with the reply, on the event loop. It returns the filter that the suspended
-     *     request runs next; see {@link SuspendedRequest#resume}
+     * @param then receives the reply and returns the next filter to run; see {@link SuspendedRequest#resume}. Called
+     *     exactly once, on the event loop
      */
     public final void ask(Subrequest question, Function<LocalReply, RequestFilter> then) {
         ask(question, null, then);
     }
 
     /**
-     * Sends a subrequest, and suspends this request until the subrequest completes.
+     * Sends a subrequest, and suspends this request until the reply arrives.
      *
-     * @param askedMethod null to send an ordinary GET. If set, the subrequest fetches no content. Instead, it asks the
-     *     endpoint which path it would serve, after any rewriting, for a request with this HTTP method
+     * @param askedMethod null for an ordinary GET. Pass an HTTP method for a dry run, in which the endpoint only
+     *     reports the path that it will serve
      */
     public void ask(Subrequest question, @Nullable String askedMethod, Function<LocalReply, RequestFilter> then) {
         var unused = suspend(() -> {});

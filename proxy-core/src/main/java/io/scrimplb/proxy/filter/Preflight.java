@@ -32,9 +32,8 @@ final class Preflight implements RequestFilter {
     private static final Set<String> KEPT_HEADERS = Set.of("vary", "allow", "dav", "ms-author-via", "date");
 
     /**
-     * Headers to remove from a CORS preflight request. A preflight needs no login, so it must not trigger an action or
-     * get a response body. The method override headers could turn it into another kind of request. {@code Range} could
-     * produce a 206 response, whose body the proxy cannot strip.
+     * CORS preflights need no login, so we remove headers that an attacker could abuse. A method override could turn
+     * the request into a DELETE. {@code Range} could leak content, because we cannot strip the body of a 206 response.
      */
     private static final List<HeaderEdit> REQUEST_EDITS = Stream.of(
                     "Range", "X-HTTP-Method-Override", "X-HTTP-Method", "X-Method-Override")
@@ -42,18 +41,16 @@ final class Preflight implements RequestFilter {
             .toList();
 
     /**
-     * The credential headers to strip from a CORS preflight request. Preflights are exempt from the proxy's login, so
-     * an attacker could otherwise pose as one to use an application session. Browsers never send these headers in a
-     * real preflight.
+     * CORS preflights skip the proxy's login, so we strip these headers to keep them anonymous to the application.
+     * Browsers never send them in a real preflight.
      */
     private static final List<String> CREDENTIALS = List.of("cookie", "authorization");
 
     private Preflight() {}
 
     /**
-     * Returns whether an OPTIONS request is safe to treat as a CORS preflight: it must have no body and no protocol
-     * upgrade. Preflights are exempt from login, so either would let an unauthenticated client exchange data with the
-     * application.
+     * Returns whether an OPTIONS request is safe to treat as a CORS preflight. Preflights skip the login, so they must
+     * not exchange data through a body or a protocol upgrade.
      */
     static boolean canRestrict(RequestHead head) {
         return !head.upgrade && !head.lines.chunked && head.lines.contentLength <= 0;

@@ -24,9 +24,8 @@ public final class RateLimit {
     private static final long REPORT_NANOS = ClientRates.REPORT_PERIOD.toNanos();
 
     /**
-     * A cluster-wide token bucket holds at least the tokens that a client earns in this time. Other load balancers
-     * report the client's requests in batches, so even evenly spaced requests are charged all at once. With a smaller
-     * bucket, one late batch could throttle a client that keeps to the limit.
+     * Other load balancers report their requests in periodic batches, which can make a steady client look bursty. The
+     * cluster-wide limit therefore tolerates a burst of at least three periods' worth of requests.
      */
     private static final long SLACK_NANOS = 3 * REPORT_NANOS;
 
@@ -97,9 +96,9 @@ public final class RateLimit {
         }
         long wait = peek(client, nowNanos);
         if (wait == 0 && sharedBurst > burst) {
-            // The bucket that counts requests across the cluster is larger than the configured burst, so that it can
-            // absorb the peers' batched reports. Enforce the configured burst with a second bucket, keyed by ~client,
-            // that counts only local requests.
+            // The client's cluster-wide bucket is oversized, because other load balancers report their requests in
+            // batches. A second, local bucket enforces the configured burst size. Its key is the bitwise complement of
+            // the client's key.
             wait = buckets.take(~client, intervalNanos, burst, nowNanos);
         }
         if (wait == 0) {

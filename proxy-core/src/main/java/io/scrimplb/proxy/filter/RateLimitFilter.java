@@ -55,8 +55,7 @@ final class RateLimitFilter implements RequestFilter {
             RequestHead head = request.head();
             for (int i = 0; i < head.lines.count; i++) {
                 int kind = head.lines.kind[i];
-                // Identify the client by the configured header, unless it is one that the proxy strips as possibly
-                // forged, such as X-Real-IP. A client could evade the limit by varying such a header.
+                // Ignore forgeable address headers such as X-Real-IP. A client could vary them to evade the limit.
                 boolean forged = kind == HeaderField.LOOK_ALIKE
                         || kind == HeaderField.X_REAL_IP
                         || (!request.trusted()

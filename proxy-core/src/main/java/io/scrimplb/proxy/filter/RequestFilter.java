@@ -24,9 +24,8 @@ public interface RequestFilter extends FilterSpec {
     LocalReply apply(FilteredRequest request);
 
     /**
-     * Lets this filter modify a response that an earlier filter has produced. In that case {@link #apply} is skipped,
-     * and this method is called instead. It must affect only the response, either by editing it (for example, adding
-     * headers) or by adding stages that process it.
+     * Called instead of {@link #apply} if an earlier filter has already answered the request. Implementations may
+     * change only the response, for example by adding headers.
      */
     default void prepareResponse(FilteredRequest request) {}
 
@@ -57,12 +56,11 @@ public interface RequestFilter extends FilterSpec {
     }
 
     /**
-     * Returns whether this {@linkplain Protection#ACCESS access filter} must also check requests that reach its path
-     * through another application's route.
+     * Returns whether this {@linkplain Protection#ACCESS access filter} also applies after another application rewrites
+     * a path.
      *
-     * <p>Suppose that the applications "shop" and "blog" forward to the same server, and this filter protects the
-     * shop's {@code /admin}. A request for the blog could reach that page if a filter of the blog rewrites its path to
-     * {@code /admin}. If this method returns true, this filter checks such a request too, after the blog's own filters.
+     * <p>Suppose that this filter protects {@code /admin}, and a blog rewrites {@code /blog/admin} to {@code /admin}.
+     * If this method returns true, the request must pass the blog's filters and then this filter.
      */
     default boolean appliesToRewrittenRequests() {
         return true;

@@ -30,8 +30,8 @@ public final class RewrittenTarget implements ResponseStage {
     private boolean preflight;
 
     /**
-     * The path prefix that the application sees in place of the client's prefix, {@code outside}. Neither has a
-     * trailing slash, and both are null if no prefix was replaced.
+     * A rewrite from {@code /shop} to {@code /app} sets {@code outside} to "/shop" and {@code inside} to "/app". The
+     * prefixes have no trailing slash, and are null if no prefix was replaced.
      */
     private @Nullable String inside;
 
@@ -159,9 +159,7 @@ public final class RewrittenTarget implements ResponseStage {
         if (outside.length() > inside.length()
                 && !sent.equals(Objects.requireNonNull(path).text() + "/")
                 && RequestPath.isWithin(sent, outside, false)) {
-            // The path already starts with the public prefix. Assume that the application added it, probably from
-            // X-Forwarded-Prefix, and do not add it again. We do not assume this for a redirect from "/x" to "/x/",
-            // because there the application is only echoing the path that it received.
+            // The path already starts with the public prefix, so avoid turning /shop/cart into /shop/shop/cart.
             return sent;
         }
         String mapped = outside + sent.substring(inside.length());

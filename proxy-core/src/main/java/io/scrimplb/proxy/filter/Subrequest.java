@@ -5,17 +5,16 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * An extra GET request that a filter makes while processing a client's request. A subrequest is proxied like any other
- * request, but bypasses all filters. It inherits {@code X-Forwarded-For}, {@code X-Real-IP} and {@code X-Request-Id}
- * from the client's request.
+ * An extra GET request made by a filter, for example to an authentication server. Subrequests are proxied normally but
+ * bypass all filters. They inherit {@code X-Forwarded-For}, {@code X-Real-IP} and {@code X-Request-Id} from the
+ * client's request.
  *
- * @param upstream the name of the destination upstream, which does not need a route
+ * @param upstream the name of the destination upstream, which needs no route
  * @param target the path and query
- * @param headers the headers, including {@code Host}. Any forwarding headers in this list are sent unchanged
- * @param mayPassProxy whether the destination may itself be behind a Scrimp LB. If false, the subrequest is marked so
- *     that any Scrimp LB that receives it rejects it as a forwarding loop
+ * @param headers the headers, including {@code Host}. Forwarding headers are sent unchanged
+ * @param mayPassProxy whether the subrequest may pass through a Scrimp LB without being rejected as a loop
  * @param timeout the time limit for the complete response
- * @param maxBodyBytes the maximum size of the response body; a larger response is treated as invalid
+ * @param maxBodyBytes the maximum size of the response body; a larger response is invalid
  */
 public record Subrequest(
         String upstream,

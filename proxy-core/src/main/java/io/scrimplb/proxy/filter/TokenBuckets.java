@@ -68,12 +68,13 @@ public final class TokenBuckets {
     }
 
     /**
-     * Deducts tokens that the client used on another load balancer. The balance may become negative. A bucket is stored
-     * as the time at which it will be full again, so deducting tokens postpones that time.
+     * Charges a client for requests that another load balancer has served. The client's token balance may become
+     * negative.
      *
-     * @param costNanos how long it takes to refill the tokens that were used
-     * @param usedNanos when the tokens were used, as a {@link System#nanoTime()} value
-     * @param maxNanos limits the deduction: the time is not postponed beyond {@code usedNanos + maxNanos}
+     * @param costNanos the charge as refill time. For example, five requests cost half a second at ten requests per
+     *     second
+     * @param usedNanos when the requests were made, as a {@link System#nanoTime()} value
+     * @param maxNanos caps the charge, so that the bucket can refill within this time after the requests
      */
     void charge(long client, long costNanos, long usedNanos, long maxNanos) {
         long used = Math.max(0, usedNanos - originNanos);

@@ -16,9 +16,8 @@ final class UnreportedUsage {
     private static final int WAYS = 4;
 
     /**
-     * Replaces an entry's request count when the entry is removed for reporting. Another thread may still hold a
-     * reference and increment the count. The negative result tells that thread to count its request in a new entry
-     * instead.
+     * A request count that marks an entry as removed from the table. The value stays negative when incremented, so a
+     * thread still using the entry knows to create a new one.
      */
     private static final int TAKEN = Integer.MIN_VALUE;
 

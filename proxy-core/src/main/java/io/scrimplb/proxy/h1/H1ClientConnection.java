@@ -44,16 +44,12 @@ public final class H1ClientConnection extends SweepableHandler {
     private static final int MAX_WAITING_BYTES = 64 * 1024;
 
     /**
-     * A connection is dropped if its unprocessed input exceeds the buffer memory budget divided by this number. Pausing
-     * reads normally keeps the input far smaller, but when a client half-closes, Netty reads all remaining input
-     * regardless.
+     * Limits one connection's unprocessed input to a quarter of the buffer memory. Pausing reads is not enough, because
+     * Netty reads all remaining input after a client half-closes.
      */
     private static final int HALF_CLOSED_PART = 4;
 
-    /**
-     * Asking the kernel whether it still holds unsent output costs a system call. If a connection has written no more
-     * than this many bytes, we assume that it does not.
-     */
+    /** Output of up to 16 KiB is assumed to have left the kernel's send buffer. This saves a system call. */
     private static final int SHORT_OUTPUT_BYTES = 16 * 1024;
 
     private enum Phase {
@@ -79,8 +75,8 @@ public final class H1ClientConnection extends SweepableHandler {
     private Phase phase = Phase.HEAD;
 
     /**
-     * Decides how long the client may stop reading the latest response, if that is a download. Still needed after the
-     * proxy has written the whole response, because the client may pause before reading the last buffered bytes.
+     * Limits how long the client may pause a download. We keep this after the response has been forwarded, because the
+     * client may not have read the last bytes yet.
      */
     private @Nullable PauseAllowance pause;
 
@@ -485,8 +481,8 @@ public final class H1ClientConnection extends SweepableHandler {
         if (stream.listener().responder() == null) {
             return super.clientText();
         }
-        // This connection comes from a load balancer, which reports the real client's address with each request.
-        // Between requests, there is no client to name.
+        // This connection comes from a load balancer and carries many clients' requests. Name the client of the current
+        // request, if any.
         InetAddress client = exchange == null ? null : exchange.forwardedClient();
         return client == null ? "a client of a load balancer" : client.getHostAddress();
     }

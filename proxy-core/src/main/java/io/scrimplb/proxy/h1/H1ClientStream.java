@@ -39,9 +39,8 @@ final class H1ClientStream implements ClientStream {
     private @Nullable BoundConnections bound;
 
     /**
-     * The key for looking up this client's pacer, which delays new requests while the client has too many large
-     * downloads. Null until first needed. Empty if the connection may carry the requests of several clients; such
-     * connections are not paced.
+     * Identifies the client, so that we can limit how many large downloads it runs at once. Null until first needed.
+     * Empty if several clients may share this connection.
      */
     private @Nullable OptionalLong pacedClient;
 
@@ -130,9 +129,8 @@ final class H1ClientStream implements ClientStream {
 
     @Override
     public void cut(boolean clientStalls) {
-        // The response is being cut short. Use a TCP reset instead of a normal close if the client has stopped reading.
-        // Do the same if the response has neither a length nor chunks, because the client would take a normal close for
-        // the proper end of the body.
+        // Send a TCP reset when a normal close could make the truncated response look complete. Also reset clients that
+        // have stopped reading.
         if (clientStalls || framing.closeDelimited()) {
             LingeringClose.reset(channel());
         } else {

@@ -335,9 +335,8 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
         h1.loop.tick();
         Exchange waiting = exchange;
         if (waiting == null) {
-            // The request for which this connection was opened no longer needs it, for example because another endpoint
-            // connected first. Close the connection rather than pool it. A single-threaded server would wait for a
-            // request on it and serve no one else.
+            // The connection is no longer needed, perhaps because another endpoint connected first. Close it, because
+            // an unused connection can block a single-threaded server.
             endpoint.connected(h1.loop.now());
             close();
         } else {
@@ -424,18 +423,17 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
         } else if (head.status < 200) {
             current.interimResponse(head);
         } else {
-            // If "distrusted" is set, the endpoint has recently sent stray bytes after a response, and this connection
-            // will be closed whatever the value of keepAlive. Set keepAlive anyway, because it also enables the check
-            // for stray bytes, which tells us whether the endpoint still misbehaves.
+            // A distrusted endpoint has sent stray bytes after an earlier response. For such an endpoint, keepAlive
+            // only turns on the check for stray bytes; the connection is not reused.
             keepAlive = head.keepAlive() || distrusted;
             state = State.BODY;
             boolean announcesBody = head.lines.contentLength != 0 && head.status != 204 && head.status != 304;
             current.responseHead(head, body);
             if (body.done() && exchange == current) {
                 if (announcesBody && channel != null) {
-                    // Many applications wrongly send a body in response to HEAD. It must be detected before the
-                    // connection is reused, or it would be taken for the next response. The sender's TCP stack may hold
-                    // the body back until we acknowledge the headers, so send that ACK now.
+                    // Many applications wrongly answer HEAD with a body, which corrupts the next response on the
+                    // connection. The body may be held back until we send a TCP ACK. Send one now, so that we notice
+                    // the body before reusing the connection.
                     closing |= !UnreadInput.solicit(channel);
                 }
                 responseEnded(current, in.isReadable());
@@ -488,9 +486,8 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
         closing |= unreadBytes;
         exchange = null;
         state = State.QUIET;
-        // responseEnd() may start the client's next request, which could pick this connection again. With TLS that is
-        // too early: the endpoint may have sent extra bytes that have not been decrypted yet. The flag keeps the
-        // connection out of the pool until the call returns.
+        // Keep a TLS connection from being reused during responseEnd(). Stray bytes from the endpoint may still be
+        // waiting for decryption, and the next request could mistake them for its response.
         decrypting = encrypts;
         current.responseEnd(this, keepAlive && !lost, body.trailers());
         decrypting = false;
@@ -547,8 +544,7 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
     @Override
     public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
         if (event == ChannelOutputShutdownEvent.INSTANCE) {
-            // Netty has shut down the output after a failed write, and exceptionCaught() has marked the connection as
-            // lost. Undo that mark: the input is still open, and the endpoint may already have sent a response.
+            // A write failed, but we may still be able to read a response. Clear the flag that exceptionCaught() set.
             lost = false;
             closing = true;
             output.end();

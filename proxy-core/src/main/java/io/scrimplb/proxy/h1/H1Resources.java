@@ -61,11 +61,10 @@ public final class H1Resources implements Exchange.Connector {
     }
 
     /**
-     * Copies input to {@link ExchangeResources#headBytes} and searches the copy for the end of the message head. To
-     * avoid copying a body or pipelined requests needlessly, it starts with the size of a typical head, and copies the
-     * rest only if the head does not end there.
+     * Copies input to {@link ExchangeResources#headBytes} and finds the end of the message head. A short prefix is
+     * tried first, to avoid copying the body.
      *
-     * @param scanned the number of bytes that earlier calls have searched
+     * @param scanned the number of bytes already searched
      * @param length the total number of bytes to search, including {@code scanned}
      * @return the index after the head, or -1 if the head is incomplete
      */
@@ -90,8 +89,7 @@ public final class H1Resources implements Exchange.Connector {
     public static int headEnd(byte[] b, int from, int length) {
         for (int i = from; i < length; i++) {
             if (b[i] > '\r') {
-                // The LF that ends an empty line always follows a CR or LF. This byte is neither, so skip the next
-                // byte.
+                // This byte is text, so the next byte cannot be the end of an empty line. Skip it for speed.
                 i++;
             } else if (b[i] == '\n' && i > 0) {
                 byte before = b[i - 1];

@@ -25,19 +25,18 @@ import java.time.Duration;
 import java.util.Map;
 
 /**
- * Reads HTTP/1.1 requests that load balancers forward to this process, and passes them to a responder (an in-process
- * request handler). No routes or filters are applied here, because the load balancer has already applied them. Confined
- * to one event loop.
+ * Passes HTTP/1.1 requests from load balancers to an in-process handler. The requests have already been routed and
+ * filtered. Confined to one event loop.
  *
- * <p>This class trusts the forwarding headers, so it must only be given connections that come from load balancers.
+ * <p>Forwarding headers are trusted, so use this class only for connections from load balancers.
  */
 public final class ResponderListener {
     /** The maximum value of {@code limits.header-bytes}, plus room for the headers that load balancers add. */
     private static final int MAX_HEADER_BYTES = 272 * 1024;
 
     /**
-     * How long an idle connection stays open. The load balancer's own idle timeout is much shorter, so it closes first.
-     * If this side closed first, it might do so just as the load balancer sends a request.
+     * The idle timeout. It is much longer than the load balancer's, so that we never close a connection just as a
+     * request arrives.
      */
     private static final Duration IDLE = Duration.ofMinutes(2);
 

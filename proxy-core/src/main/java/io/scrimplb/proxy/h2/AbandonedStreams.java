@@ -14,15 +14,14 @@ public final class AbandonedStreams {
     static final int BURST = 4 * H2Limits.MAX_STREAMS;
 
     /**
-     * Opening streams and disconnecting at once is a form of abuse, whereas giving up after a long wait is normal. When
-     * a client disconnects, an unanswered stream therefore counts against it only if the stream is younger than this.
+     * Disconnecting within a second of opening a stream, without waiting for the response, is a sign of abuse. Giving
+     * up after a longer wait is normal.
      */
     public static final long PATIENT_NANOS = 1_000_000_000L;
 
     /**
-     * Upper bound on a client's count of abandoned streams. A client is blocked while its count is too high, and the
-     * count decreases steadily over time. It takes one minute to fall from this bound to zero, so a block lasts at most
-     * a minute after the abuse ends.
+     * The more streams a client abandons, the longer it stays blocked. This cap ends the block at most one minute after
+     * the abuse stops.
      */
     private static final int MAX_DEBT = 60 * AbuseGuard.RESETS_PER_SECOND;
 

@@ -117,9 +117,9 @@ final class AbuseGuard {
     }
 
     /**
-     * Adds a few frames to the peer's allowance of control frames. Call this once for each message head or body buffer
-     * that we forward, regardless of how many DATA frames it takes to send. If frames were counted, a peer could
-     * inflate its allowance by advertising a tiny flow control window.
+     * Allows the peer a few more control frames, such as PING, in return for useful traffic. Call this once per
+     * forwarded header block or body buffer. Do not call it per DATA frame, or an attacker could raise the limit with
+     * many tiny frames.
      */
     void forwarded() {
         frames = Math.min(USELESS_FRAMES, frames + FRAMES_A_PART);

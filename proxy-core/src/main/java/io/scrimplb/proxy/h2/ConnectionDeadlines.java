@@ -31,8 +31,8 @@ final class ConnectionDeadlines {
     }
 
     /**
-     * Restarts the time limit for receiving a frame, unless a frame is incomplete and none has been completed since the
-     * previous call. Call this after every read once the client's SETTINGS frame has arrived.
+     * Gives each frame its own timeout, which a client cannot extend by sending one byte at a time. Once the client's
+     * SETTINGS frame has arrived, call this after every read.
      */
     void readCompleted(H2Codec codec, long nowNanos) {
         if (!codec.inFrame() || codec.frames() != frames) {
@@ -57,9 +57,8 @@ final class ConnectionDeadlines {
     }
 
     /**
-     * Returns whether the client is sending too slowly. In the middle of a DATA frame, the client must not pause for
-     * longer than the idle timeout. Any other frame or header block, including the first SETTINGS frame, must be
-     * complete within the request header timeout.
+     * Returns whether the client is too slow to finish a frame. The idle timeout applies to DATA frames, and the header
+     * timeout to all others.
      *
      * @param settingsReceived whether the client's first SETTINGS frame has arrived
      */

@@ -17,10 +17,7 @@ import java.util.concurrent.TimeUnit;
  * Confined to the event loop.
  */
 final class FairReads {
-    /**
-     * The number of streams to open from queued input before the event loop polls its sockets again. Input starts to be
-     * queued when a burst has opened twice this many streams.
-     */
+    /** During a flood, the event loop takes a break after every 128 new streams to serve its other sockets. */
     static final int QUANTUM = 128;
 
     /** A connection with deferred input. */

@@ -107,8 +107,8 @@ public final class FieldSection extends OpaqueHeaders {
     }
 
     /**
-     * Returns a fixed 1xx status if this is any interim response, and null otherwise. The real status is not needed,
-     * because Netty's codec calls this method only to learn whether another response head will follow.
+     * Returns a dummy 1xx status for an interim response, and null otherwise. Netty's codec only needs to know whether
+     * another response head will follow.
      */
     @Override
     @SuppressWarnings("NullAway")
@@ -204,9 +204,8 @@ public final class FieldSection extends OpaqueHeaders {
         private static final long UNLIMITED = 0xffff_ffffL;
 
         /**
-         * Oversized request headers normally get status 431. However, if the compressed block exceeds the configured
-         * size limit by this factor, we close the connection without decoding it. This bounds the memory used by a
-         * CONTINUATION flood (CVE-2024-27316).
+         * Oversized headers normally get a 431, but a compressed block over twice the limit closes the connection. This
+         * bounds the memory used by a CONTINUATION flood (CVE-2024-27316).
          */
         private static final long BLOCK_FACTOR = 2;
 

@@ -25,9 +25,8 @@ public final class Grpc {
     private Grpc() {}
 
     /**
-     * Returns the trailers that end a call whose connection to the endpoint was lost. Sending them is better than
-     * resetting the client's stream, because they carry the status UNAVAILABLE, which tells a gRPC client that it may
-     * retry.
+     * Returns the trailers to send after losing the connection to the endpoint. Their status, UNAVAILABLE, tells the
+     * gRPC client that it may retry.
      */
     public static byte[] lostTrailers() {
         return ("grpc-status: " + UNAVAILABLE + "\r\ngrpc-message: load balancer: " + ErrorCause.RESPONSE_CUT.label()

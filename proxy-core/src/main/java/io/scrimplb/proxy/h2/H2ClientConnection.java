@@ -46,8 +46,8 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
     private @Nullable ClientPeer peer;
 
     /**
-     * How long the client may stop reading the response that we most recently finished writing. Its stream has ended,
-     * but its last bytes may still be waiting in our send buffer.
+     * How long the client may pause a download. We keep this after the stream closes, because the last bytes may still
+     * be in our send buffer.
      */
     private @Nullable PauseAllowance pause;
 
@@ -55,11 +55,8 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
     private boolean settingsReceived;
 
     /**
-     * True if the first input must wait for one event loop iteration, so that we can see whether the client has already
-     * reset the TCP connection.
-     *
-     * <p>On a plaintext port, an attacker can send requests and reset the connection while it is still in the kernel's
-     * accept queue. Processing those requests would take time from real clients.
+     * Whether to delay the first input by one loop iteration, to detect an early TCP reset. This avoids wasting work on
+     * attackers who send plaintext requests and disconnect at once.
      */
     private boolean mayBeReset;
 
@@ -70,9 +67,8 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
     private @Nullable ByteBuf deferred;
 
     /**
-     * The number of streams that we answered, minus the number that the client cancelled without waiting. When an IP
-     * address cancels too many streams, we close its connections, but spare those with a positive value. They may
-     * belong to innocent users at the same address.
+     * A score for telling a legitimate client from an attacker behind the same IP address. It rises with each answered
+     * request and falls with each quickly cancelled one.
      */
     private long usefulness;
 
@@ -86,8 +82,8 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
     private long waitingBytes;
 
     /**
-     * A running total that progressMark() uses to detect a stalled connection. It counts the bytes that have left the
-     * streams' buffers, plus the bytes that were uploaded by streams that have since closed.
+     * A count of body bytes that this connection has finished handling. It is used to detect stalls, so only changes in
+     * the value matter.
      */
     private long releasedBytes;
 
@@ -240,14 +236,8 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
     }
 
     /**
-     * Returns whether we hold so much input from this client that reading should pause. That is so in two cases:
-     * <ul>
-     * <li>Earlier input is still waiting to be processed.
-     * <li>Memory is low, and too much of this client's request data is waiting to be forwarded.
-     * </ul>
-     *
-     * <p>Response data held back by flow control does not count. It is released only by the client's WINDOW_UPDATE
-     * frames, so we must keep reading.
+     * Returns whether to pause reading because too much of this client's input is waiting to be processed. Unsent
+     * responses are no reason to pause, since they may be waiting for a WINDOW_UPDATE from the client.
      */
     private boolean inputFull() {
         return deferred != null || (heldInputBytes > H2Limits.FAIR_BYTES + borrowedBytes && h2().full());
@@ -276,9 +266,8 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
                 && h2().abandoned().areTooMany(peer().inet(), h2().loop().now())) {
             throw Http2Exception.connectionError(Http2Error.ENHANCE_YOUR_CALM, "too many streams were abandoned");
         } else if (codec().connection().remote().numActiveStreams() > H2Limits.MAX_STREAMS) {
-            // The client has too many open streams, perhaps because it has not yet received the SETTINGS frame with our
-            // limit. Refuse only this stream. We do not leave this check to Netty, which would close the whole
-            // connection when another frame arrived for the refused stream.
+            // The client has opened too many streams, perhaps before receiving our SETTINGS. Refuse this stream
+            // ourselves, because Netty might close the whole connection.
             codec().guard().useless(1, h2().loop().now());
             codec().reset(stream, Http2Error.REFUSED_STREAM);
         } else if (codec().connection().remote().numActiveStreams() > H2Limits.THROTTLED_STREAMS
@@ -347,11 +336,11 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
     }
 
     /**
-     * Preserves a closing stream's contribution to progressMark(). That method sums the bytes forwarded by the open
-     * streams, so its result would otherwise drop now, which could mask the progress of other streams.
+     * Adds a closing stream's byte count to the connection's total. Stall detection watches the sum over all streams,
+     * so that sum must not fall when a stream goes away.
      *
      * @param forwardedBytes the bytes that the stream has forwarded to its endpoint
-     * @param droppedBytes the buffered bytes being discarded, which do not count as progress
+     * @param droppedBytes the discarded bytes, which do not count as progress
      */
     void keepProgress(long forwardedBytes, long droppedBytes) {
         releasedBytes += forwardedBytes - droppedBytes;
@@ -480,8 +469,8 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
 
     @Override
     public long progressMark() {
-        // The result must change whenever data moves. The amount buffered is not enough for that, because it stays
-        // constant if data enters and leaves at the same rate, so include running totals.
+        // If this number stops changing, the connection looks stalled. Count the transferred bytes too, because a
+        // steady download can keep the send buffer at a constant size.
         return releasedBytes
                 + begunStreams
                 + streams().sum(H2ClientStream::forwardedBytes)
@@ -563,8 +552,8 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
         if (unreadNanos <= allowed.clientIdle()) {
             return false;
         }
-        // The client has read nothing for longer than the idle timeout. We allow extra time only for a paused download,
-        // and a client that is still sending frames does not count as paused.
+        // A client may get extra time to read, for example for a paused video. Deny this to a client that keeps sending
+        // us data without reading our replies.
         if (!deadlines.isSilent(nowNanos, allowed)) {
             return true;
         }

@@ -262,9 +262,8 @@ final class H2ClientStream extends MultiplexedStream implements H2Stream {
     }
 
     /**
-     * Returns whether a stream reset by the endpoint should be passed on to the client as a reset. Normally the client
-     * gets an error page instead. That is impossible once the response has started, and of no use to a gRPC client, so
-     * this returns true in those two cases.
+     * Returns whether to forward an endpoint's stream reset instead of sending an error page. An error page is useless
+     * to gRPC clients, and impossible once the response has started.
      */
     @Override
     public boolean takesReset() {
@@ -351,9 +350,8 @@ final class H2ClientStream extends MultiplexedStream implements H2Stream {
     }
 
     /**
-     * Returns this stream's buffer memory, other than the buffered data that the client connection already counts. What
-     * remains is the space that is allocated but unfilled in the stream's buffers, and the buffers of its endpoint
-     * connection.
+     * Returns the bytes taken by this stream's unused buffer space and by its connection to the endpoint. The stream's
+     * queued data is excluded, because the client connection already counts that data.
      */
     long extraBytes() {
         long unused = input.heldBytes() - input.size() + output.heldBytes() - output.queuedBytes();

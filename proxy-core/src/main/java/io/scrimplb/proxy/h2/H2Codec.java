@@ -251,9 +251,8 @@ final class H2Codec implements FrameInput.Frames {
     }
 
     /**
-     * Returns whether the stream could send more than the {@code queuedBytes} that it already has waiting. The
-     * corresponding test in Netty's flow controller is unsuitable: it also counts bytes queued by other streams, so one
-     * stalled stream would block the rest.
+     * Returns whether the flow-control windows have room for more than this stream's {@code queuedBytes}. Netty's own
+     * check also counts other streams' queued data, which lets one stalled stream block the rest.
      */
     boolean canSend(Http2Stream stream, int queuedBytes) {
         return ctx.channel().isWritable()

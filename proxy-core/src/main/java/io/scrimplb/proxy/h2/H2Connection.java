@@ -29,8 +29,8 @@ abstract class H2Connection<S extends H2Stream> extends SweepableHandler impleme
     private boolean dirty;
 
     /**
-     * The bytes charged to the memory budget for growth of the HPACK table since the last memory audit. The charge is a
-     * worst-case estimate, which the next audit replaces with a measurement.
+     * An upper estimate of how much the header compression (HPACK) table has grown since memory use was last measured.
+     * These bytes have been counted against the memory budget.
      */
     private int chargedTableBytes;
 

@@ -45,18 +45,14 @@ final class H2EndpointConnection extends H2Connection<H2EndpointStream> {
     static final int MAX_STREAMS = 100;
 
     /**
-     * The number of streams that the proxy may reset before it stops sending new requests on this connection. Many
-     * clients share a connection, so the server could mistake their combined cancellations for a Rapid Reset attack.
-     *
-     * <p>Netty servers tolerate 200 resets. Stopping at 100 leaves room to reset the up to 100 streams that are still
-     * open at that point.
+     * A connection gets no new requests after 100 stream resets, or the server might suspect a Rapid Reset attack. Even
+     * if all 100 open streams are then reset too, we stay within Netty's limit of 200.
      */
     private static final int MAX_RESETS = 100;
 
     /**
-     * The flow-control window of the whole connection. It must cover the windows of all streams combined, so that
-     * stalled streams cannot use it up and block the others. It is twice that size because we send a WINDOW_UPDATE only
-     * after consuming half of the window, so up to half may be unavailable to the endpoint.
+     * The connection's flow-control window has room for all stream windows together, so stalled streams cannot block
+     * the others. It is doubled because we send a WINDOW_UPDATE only after half has been used.
      */
     private static final int CONNECTION_WINDOW_BYTES = 2 * MAX_STREAMS * WindowEstimator.MAX_BYTES;
 
@@ -92,12 +88,10 @@ final class H2EndpointConnection extends H2Connection<H2EndpointStream> {
     /**
      * Creates a connection.
      *
-     * @param timeout how long to wait for the endpoint's SETTINGS frame. Later, if the endpoint sends nothing for this
-     *     long after a request, the connection stops taking new requests
+     * @param timeout how long to wait for SETTINGS or a reply before we stop assigning requests to this connection
      * @param secure whether the connection uses TLS
-     * @param single whether to serve only one request. The PROXY protocol requires this, because it ties a connection
-     *     to one client
-     * @param elsewhere called for each request that waited for this connection but must use another one
+     * @param single whether to serve only one request, as the PROXY protocol requires
+     * @param elsewhere moves a waiting request to another connection
      */
     H2EndpointConnection(
             H2Resources h2,
@@ -126,8 +120,8 @@ final class H2EndpointConnection extends H2Connection<H2EndpointStream> {
         if (closing || isOutdated() || (silent && h2().loop().now() - askedNanos > timeout.toNanos())) {
             return false;
         }
-        // The endpoint's stream limit is unknown until its SETTINGS frame arrives. Until then, accept only as many
-        // requests as we expect it to allow, so that the rest go to another connection right away.
+        // Use an estimate of the endpoint's stream limit until its SETTINGS frame arrives. Excess requests can then go
+        // straight to another connection.
         return settingsReceived
                 ? takesStream()
                 : waiting.count() + (served() ? 1 : 0) < pool.expectedStreams(endpoint.state());
@@ -329,11 +323,8 @@ final class H2EndpointConnection extends H2Connection<H2EndpointStream> {
     public void sent(int bytes) {}
 
     /**
-     * Returns the heap usage that counts against this connection when the proxy is short of memory and must choose what
-     * to close.
-     *
-     * <p>While streams are open, the result is 0, and the memory counts against the individual requests instead. The
-     * proxy then aborts single requests rather than a connection that several clients share.
+     * Returns this connection's heap usage, or 0 while streams are open. Reporting 0 makes the proxy free memory by
+     * aborting individual requests instead of this shared connection.
      */
     @Override
     public long heapBytes() {

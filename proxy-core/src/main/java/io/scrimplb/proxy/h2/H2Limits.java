@@ -34,11 +34,8 @@ public final class H2Limits {
     static final int FAIR_BYTES = 64 * 1024;
 
     /**
-     * Limits the data waiting to be sent to a client. When that data exceeds the channel's low water mark by this many
-     * bytes, the proxy stops reading from the client.
-     *
-     * <p>This protects against clients that send requests or PINGs but never read the replies. Ordinary downloads stay
-     * below the limit.
+     * An attacker can exhaust our memory by sending requests or PINGs without reading the replies. We therefore stop
+     * reading from a client once 256 KiB of output has piled up beyond normal buffering.
      */
     static final int MAX_UNSENT_BYTES = 256 * 1024;
 

@@ -42,8 +42,8 @@ final class StreamInput {
     private int borrowedBytes;
 
     /**
-     * All streams share the connection's flow-control window, so data buffered for this stream could use it up and
-     * block the others. This is the number of bytes by which that window has been enlarged to compensate.
+     * Data buffered for this stream uses up the connection's flow-control window, which can block other streams. To
+     * compensate, we enlarge that window. This field holds the number of bytes added.
      */
     private int lentBytes;
 

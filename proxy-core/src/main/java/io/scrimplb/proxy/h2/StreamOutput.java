@@ -151,11 +151,8 @@ final class StreamOutput {
     }
 
     /**
-     * Returns a counter that stops changing when this stream is stalled.
-     *
-     * <p>The counter includes the bytes that this stream has written. While the stream's flow-control window is open,
-     * it also includes the progress of the whole connection, so that a stream that is merely queued behind others does
-     * not look stalled.
+     * Returns a progress counter for detecting a stalled stream. While the stream is only waiting its turn, data sent
+     * for other streams counts as progress too.
      */
     long pendingMark() {
         boolean waitsForSocket = connection.codec().hasWindow(stream);

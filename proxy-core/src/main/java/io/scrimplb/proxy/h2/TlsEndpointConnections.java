@@ -83,9 +83,8 @@ public final class TlsEndpointConnections implements Exchange.Connector {
     }
 
     /**
-     * Makes an exchange wait for a new connection. Exchanges can share an HTTP/2 connection, so it joins one that is
-     * already being opened if that connection is expected to have a stream to spare. Otherwise, another connection is
-     * opened.
+     * Makes an exchange wait for a new connection. Where possible, the exchange shares an HTTP/2 connection that is
+     * already being opened.
      */
     private void await(EndpointTls tls, Endpoint endpoint, Duration timeout, WaitingExchange waiting) {
         if (pool.join(endpoint, waiting)) {

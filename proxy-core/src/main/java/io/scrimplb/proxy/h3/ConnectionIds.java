@@ -88,9 +88,8 @@ final class ConnectionIds implements QuicConnectionIdGenerator, QuicTokenHandler
     }
 
     /**
-     * Records who sent the datagram that is about to be processed. A new connection's ID is an HMAC of this address and
-     * a value that the client chose. Without the address, a client could obtain another client's ID by choosing the
-     * same value.
+     * Records which address the datagram being processed came from. New connection IDs depend on this address, so an
+     * attacker elsewhere cannot make us generate a victim's ID.
      */
     void reading(InetAddress sender) {
         client = sender;
@@ -106,8 +105,7 @@ final class ConnectionIds implements QuicConnectionIdGenerator, QuicTokenHandler
     }
 
     private ByteBuffer firstOwn(ByteBuffer firstId) {
-        // The ID in a Retry packet and the ID of a new connection are derived from the same input. A client that sends
-        // several initial datagrams can get both, so mix in the purpose to keep the two IDs distinct.
+        // Hash a different prefix for Retry packets, so that their IDs differ from those of real connections.
         mac.update(retrying ? FOR_RETRY_ID : FOR_ID);
         mac.update(ByteBuffer.allocate(1).put((byte) client.getAddress().length).flip());
         mac.update(client.getAddress());

@@ -53,11 +53,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A client's QUIC connection, including its handshake. Each request is a stream. An idle timeout, a protocol violation
- * or closing the listener ends the connection. Runs on the event loop of its socket.
+ * A client's QUIC connection, including its handshake. Each request is a stream. Runs on the socket's event loop.
  *
- * <p>QUIC lets a connection survive a change of the client's IP address. However, access rules, bans and limits would
- * still be applied to the original address, so such a client is asked to reconnect.
+ * <p>A client that changes its IP address is asked to reconnect. This ensures that access rules, bans and limits apply
+ * to the new address.
  */
 final class H3ClientConnection extends SweepableHandler
         implements MultiplexedStream.Connection, NativeMemoryGuard.Suspect {
@@ -155,9 +154,8 @@ final class H3ClientConnection extends SweepableHandler
     private long updatedNanos;
 
     /**
-     * The number of streams answered on this connection, minus the number that the client abandoned. When too many
-     * streams have been abandoned from one IP address, the proxy closes those connections from that address on which
-     * this value is zero or less.
+     * The number of answered requests minus the number that the client abandoned. When we disconnect an IP address for
+     * abandoning too many, connections with a positive value are spared as legitimate.
      */
     private long usefulness;
 
@@ -379,9 +377,8 @@ final class H3ClientConnection extends SweepableHandler
         eachStream(stream -> stream.sweep(nowNanos));
         updateProgress();
         drain();
-        // Shut down an idle connection if it has timed out, or if our estimate of its unread data is high. An aborted
-        // upload leaves the estimate too high, because the QUIC library discards the data without our reading it.
-        // Closing the connection stops those bytes from counting against the memory budget.
+        // Close an idle connection when it times out. Also close it if aborted uploads seem to have left much unread
+        // data. That data counts against the memory budget for as long as the connection is open.
         if (streams.isEmpty()
                 && (nowNanos - idleSinceNanos > (QuicSocket.hasRoom(loop) ? deadlines.clientIdle() : CROWDED_IDLE_NANOS)
                         || progress.unreadBytes() > H2Limits.CONNECTION_WINDOW_BYTES)) {

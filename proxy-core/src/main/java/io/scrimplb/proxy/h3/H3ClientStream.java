@@ -348,8 +348,8 @@ final class H3ClientStream extends MultiplexedStream {
                     request(section(fields));
                 } else if (frame instanceof Http3HeadersFrame fields
                         && fields.headers().contains(HttpHeaderNames.CONTENT_LENGTH)) {
-                    // Reject a Content-Length in the trailer. Netty's codec would check the body against that value
-                    // instead of the one in the request head, so a body of the wrong length could pass.
+                    // In Netty, a Content-Length trailer overrides the header and can let a body of the wrong length
+                    // through.
                     malformed("a content-length in the trailer");
                 } else if (frame instanceof Http3HeadersFrame fields) {
                     begin();
@@ -364,9 +364,8 @@ final class H3ClientStream extends MultiplexedStream {
 
         @Override
         public void channelReadComplete(ChannelHandlerContext ctx) {
-            // Before forwarding a request, we want to know whether it has a body. If one is expected, start now. If
-            // none is expected, or the client has already finished sending, leave it to the end-of-input event, which
-            // settles the question.
+            // Start now if a body is probably still coming. Otherwise, wait for the end of the input, which confirms
+            // whether there is a body.
             if (!likelyBodiless && !stream.isInputShutdown()) {
                 begin();
             }

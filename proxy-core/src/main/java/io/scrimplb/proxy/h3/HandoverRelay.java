@@ -89,11 +89,11 @@ final class HandoverRelay {
     }
 
     /**
-     * Prepares for a handover by opening a loopback socket. Once the new process owns the public UDP port, it forwards
-     * the datagrams of this process's remaining connections to that socket.
+     * Keeps our HTTP/3 connections alive when a new process takes over the public UDP port. We open a loopback socket,
+     * to which the new process forwards the datagrams of those connections.
      *
-     * @return descriptions of the sockets to which the new process must forward: ours, and those of older processes
-     *     that are still draining. The strings contain no spaces
+     * @return the forwarding targets to give to the new process, as strings without spaces. There is one for us and one
+     *     for each older process that still has connections
      */
     List<String> open(int tag) {
         if (own == null) {

@@ -228,9 +228,8 @@ public final class Http3Port implements DatagramService {
     }
 
     /**
-     * Takes over this port from the process being replaced. Adopts that process's signing key, so that the QUIC Retry
-     * tokens it issued stay valid. That process and its predecessors may still have open connections, so this method
-     * also starts relaying their datagrams to them.
+     * Takes over this port during a restart. Existing connections stay with the old process, so we forward their
+     * datagrams there. We also copy the old signing key to keep QUIC Retry tokens valid.
      */
     @Override
     public void takeOver(DatagramState before) {

@@ -12,8 +12,8 @@ import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 
 /**
- * Disconnects clients that make quiche, the QUIC library, use too much native memory. The library buffers every
- * out-of-order stream fragment, and a one-byte fragment costs more than a hundred bytes.
+ * Stops clients from exhausting native memory through quiche, the QUIC library. For example, buffering a one-byte
+ * stream fragment costs quiche over a hundred bytes.
  *
  * <p>The library's memory cannot be measured directly, so the guard watches the resident memory of the whole process.
  * A process also grows for other reasons, so connections are closed only if all of the following are true:

@@ -14,9 +14,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class ProvedAddresses {
     /**
-     * The QUIC library, quiche, reports its progress in validating a client's new address as a number. From this value
-     * upward, the address counts as validated. We poll that number because Netty's validation event comes one round
-     * trip later.
+     * The quiche library reports the progress of address validation as a number. From 2 upward, the client has proved
+     * that it receives packets at its new address.
      */
     private static final long ANSWERED = 2;
 

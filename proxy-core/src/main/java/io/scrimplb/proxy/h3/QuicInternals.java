@@ -68,13 +68,11 @@ final class QuicInternals {
     }
 
     /**
-     * Releases a stream after both directions have ended or been reset. Netty's internal flags are first set to say so,
-     * because its {@code close()} would otherwise do two harmful things:
+     * Releases a stream after both directions have ended or been reset.
      *
-     * <ul>
-     * <li>Send a FIN after a reset, making a truncated response look complete.
-     * <li>Keep the stream in memory until the client ends the stream or the connection.
-     * </ul>
+     * <p>We first set Netty's private flags to mark both directions as finished. Without them, {@code close()} can send
+     * a FIN that makes an aborted response look complete. Netty may also keep the stream in memory while waiting for
+     * the client.
      */
     static void forget(QuicStreamChannel stream) {
         FIN_SENT.set(stream, true);

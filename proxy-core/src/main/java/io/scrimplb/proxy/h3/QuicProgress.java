@@ -130,9 +130,8 @@ final class QuicProgress {
     }
 
     /**
-     * Guesses whether the client has acknowledged all data, which quiche does not report. We assume so if we have heard
-     * from the client since our last packet, and quiche has been quiet for so long that it would have retransmitted
-     * anything unacknowledged.
+     * Guesses whether the client has acknowledged all data, since quiche does not tell us. The evidence is a packet
+     * from the client and a period with no retransmissions.
      */
     private boolean isAcknowledged(long nowNanos) {
         return quietNanos(nowNanos) > reactionNanos() && heardNanos - sentNanos >= 0;

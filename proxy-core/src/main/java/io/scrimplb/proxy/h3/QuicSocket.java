@@ -62,12 +62,9 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
     static final double MAX_UTILIZATION = 0.5;
 
     /**
-     * How much unread data a client can always send on a connection before flow control stops it. The quiche library
-     * renews a flow-control window only after half of it has been read, so guaranteeing this amount takes a connection
-     * window twice as large.
-     *
-     * <p>All streams share that window, and one stalled upload must not be able to fill it. The value is therefore far
-     * above a stream's initial window, which quiche may enlarge for distant clients.
+     * The guaranteed flow-control window of a connection, large enough that one stalled upload cannot block other
+     * streams. We configure double this size, because the QUIC library lets the window shrink by half before refilling
+     * it.
      */
     static final int ASSURED_WINDOW_BYTES = 1024 * 1024;
 
@@ -102,12 +99,9 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
     private final AmplificationLimit amplification = new AmplificationLimit();
 
     /**
-     * The source address from which each handshake began, for clients that have not yet proved that they own that
-     * address. Keyed by the connection ID that the client chose.
-     *
-     * <p>Later datagrams of the handshake are dropped if they come from a different address. Netty replies to the
-     * source of the latest datagram, so an attacker could otherwise begin from a spoofed address and finish from the
-     * real one. The connection would be attributed to the spoofed address, which would bypass an {@code allow} filter.
+     * The source address of each unvalidated handshake, by connection ID. A handshake must stay on this address.
+     * Otherwise, an attacker could pass an {@code allow} filter by starting from a spoofed address and finishing from
+     * the real one.
      */
     private final Map<ByteBuffer, InetAddress> unproved = new HashMap<>();
 
@@ -324,9 +318,8 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
         if (resources.exchanges().context().bans().contains(sender)) {
             return DropReason.REFUSED;
         }
-        // While we cannot accept connections, drop packets that would start a handshake. A packet with a connection ID
-        // that we issued continues a handshake, so let it through. The limits are checked again when its connection is
-        // set up.
+        // Start new handshakes only if we can accept more connections. A handshake in progress may continue; the limits
+        // are checked again later.
         return own || (!port.drains() && hasRoom(loop) && port.tls().first() != null) ? null : DropReason.LIMIT;
     }
 

@@ -3,21 +3,14 @@ package io.scrimplb.proxy.health;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Detects endpoints whose workers are blocked by idle keep-alive connections. Some servers, such as Python's {@code
- * HTTPServer}, accept a new connection only after the previous one has closed.
+ * Detects endpoints whose workers are blocked by idle keep-alive connections. For example, Python's {@code HTTPServer}
+ * accepts a new connection only after the previous one has closed.
  *
- * <p>As a test, the proxy closes an idle connection while a new connection is waiting for its first response. If the
- * response then arrives, the test is positive. One positive test may be a coincidence, but each further one turns
- * keep-alive off for a growing number of responses.
+ * <p>When a response is late, the proxy closes an idle connection as an experiment. If this repeatedly helps,
+ * keep-alive is suspended for increasing periods. If it helps immediately, the endpoint probably has a single worker.
+ * Keep-alive stays on for any endpoint that has served several connections at once.
  *
- * <p>A positive test is also conclusive if the response follows the close within the endpoint's normal response time,
- * and no other request was slow in the meantime. The endpoint is then assumed to have a single worker, so its idle
- * connection is closed as soon as a request needs another connection.
- *
- * <p>If the endpoint ever proves that it can serve several connections at once, keep-alive stays on permanently.
- *
- * <p>This class is thread-safe and takes no locks; its counts are approximate. Times are {@link System#nanoTime()}
- * values.
+ * <p>Thread-safe and lock-free, so counts are approximate. Times are {@link System#nanoTime()} values.
  */
 public final class BlockedWorkerDetector {
     /**
@@ -27,8 +20,8 @@ public final class BlockedWorkerDetector {
     public static final long WAIT_NANOS = 150_000_000L;
 
     /**
-     * When a new connection is reported to be waiting for a response, idle connections may be closed to free a worker
-     * for it. The report stays valid this long, so that every event loop has time to check its own idle connections.
+     * After a slow response is reported, we assume for 300 ms that a request is waiting for a free worker. This gives
+     * the event loops time to free workers by closing idle connections.
      */
     private static final long REPORT_NANOS = 300_000_000L;
 
@@ -39,13 +32,13 @@ public final class BlockedWorkerDetector {
     private static final long ACCEPT_NANOS = 15_000_000L;
 
     /**
-     * If a request has waited this long, and the endpoint has not answered any later request either, all of the
-     * endpoint's workers are assumed to be busy.
+     * If a request has waited two seconds, we suspect that all of the endpoint's workers are busy. An answer to any
+     * newer request disproves this.
      */
     private static final long QUEUED_NANOS = 2_000_000_000L;
 
-    // If idle connections repeatedly seem to block the endpoint, keep-alive is turned off for a number of responses,
-    // called the penalty. There is no penalty the first time. After that, it grows from 16 to 256 and finally to 4,096.
+    // When idle connections repeatedly block an endpoint, keep-alive is suspended for longer each time: 16 responses,
+    // then 256, then 4,096.
     private static final int PENALTY_FACTOR = 16;
     private static final int MAX_PENALTY = 4096;
 
@@ -55,10 +48,7 @@ public final class BlockedWorkerDetector {
      */
     private enum Relief {
         NONE,
-        /**
-         * A response is late, but we have deliberately kept an idle connection open for now. If the response arrives
-         * anyway, that connection was not blocking it.
-         */
+        /** A response is late, but we have not closed a connection yet, because the endpoint may simply be slow. */
         POSTPONED,
         /** An idle connection has been closed in an attempt to free one of the endpoint's workers. */
         GRANTED
@@ -75,8 +65,8 @@ public final class BlockedWorkerDetector {
     private volatile long answeredRequestNanos = System.nanoTime();
 
     /**
-     * When the endpoint last appeared to be slow, as opposed to blocked by an idle connection. The evidence is either a
-     * slow response, or a response that still did not arrive after an idle connection was closed.
+     * The last time that a late response turned out not to be caused by our idle connections. For example, we closed an
+     * idle connection to free a worker, and the response still did not come.
      */
     private volatile long slownessSeenNanos;
 
@@ -97,11 +87,8 @@ public final class BlockedWorkerDetector {
     }
 
     /**
-     * Records that a health check has timed out.
-     *
-     * <p>The endpoint may be healthy but unable to answer, because our idle keep-alive connections occupy all of its
-     * workers. If that seems possible, keep-alive is suspended for the next {@code MAX_PENALTY} responses, so that
-     * further timeouts do not mark the endpoint unhealthy.
+     * Records a health check timeout. The cause may be our own idle connections occupying all of the endpoint's
+     * workers. If that seems possible, keep-alive is suspended to give the next check a chance.
      */
     public void checkTimedOut(long nowNanos) {
         checkTimedOut = true;
@@ -164,10 +151,10 @@ public final class BlockedWorkerDetector {
     }
 
     /**
-     * Records a complete response on a reused connection. If the endpoint has answered on a new connection since the
-     * previous response on this one, then keeping a connection open evidently does not block other connections.
+     * Records a complete response on a reused connection. Responses on connections A, B and then A again prove that the
+     * endpoint can serve several connections at once.
      *
-     * @param previousResponseNanos the time of the previous response on the reused connection
+     * @param previousResponseNanos the time of the previous response on this connection
      */
     public void servedAgain(long previousResponseNanos) {
         if (!concurrent && previousResponseNanos != 0 && newConnectionServedNanos - previousResponseNanos > 0) {
@@ -203,12 +190,8 @@ public final class BlockedWorkerDetector {
     }
 
     /**
-     * Returns whether the caller must close a connection after the response, because keeping it open might tie up one
-     * of the endpoint's workers.
-     *
-     * <p>Each time an idle connection seems to block a worker, keep-alive is suspended for longer than the time before.
-     * So that occasional false alarms do not add up, calls made between suspensions gradually shorten the next
-     * suspension, provided that {@code alone} is true.
+     * Returns whether to close the connection after this response instead of keeping it alive. Some servers tie up a
+     * worker for each open connection, so closing one can unblock other requests.
      *
      * @param alone whether this is the endpoint's only active request
      */
@@ -222,8 +205,8 @@ public final class BlockedWorkerDetector {
             return true;
         }
         if (!alone && hasSingleWorker(nowNanos)) {
-            // Several requests need the endpoint's only worker, which an idle connection would block. Turn keep-alive
-            // off for this response and the next few.
+            // The endpoint serves one connection at a time, so an idle keep-alive connection blocks all other requests.
+            // Close the connection after each of the next few responses.
             remainingCloses = PENALTY_FACTOR;
             return true;
         }
@@ -235,16 +218,12 @@ public final class BlockedWorkerDetector {
         if (alone && penalty > 0) {
             nextPenalty = penalty - 1;
         }
-        // The connection is about to become idle, so apply the test for idle connections now. The pool applies it only
-        // periodically, and may never catch a connection that a busy client keeps reusing.
+        // Check now whether this connection ties up a worker that other requests need. The pool checks only idle
+        // connections, so it can miss one that is reused right away.
         return shouldCloseIdle(nowNanos);
     }
 
-    /**
-     * Returns whether the endpoint appears to serve only one connection at a time. This is assumed if closing an idle
-     * connection has recently and clearly unblocked the endpoint, and it has never been seen to serve two connections
-     * at once.
-     */
+    /** Returns whether the endpoint appears to serve only one connection at a time, judging by the last ten minutes. */
     public boolean hasSingleWorker(long nowNanos) {
         return !concurrent && conclusiveNanos != 0 && nowNanos - conclusiveNanos < SUSPICION_NANOS;
     }

@@ -31,8 +31,8 @@ public enum EjectionReason {
     }
 
     /**
-     * Returns whether the endpoint was ejected because connecting to it failed. That is firm evidence of a fault,
-     * whereas the other reasons are inferred from responses and can affect a healthy endpoint.
+     * Returns whether the endpoint was ejected for a failed connection. This is firm evidence of a fault, while the
+     * other reasons can be false alarms.
      */
     public boolean unreachable() {
         return this == UNREACHABLE || this == HANDSHAKE;

@@ -27,8 +27,8 @@ public final class EjectionState {
     static final long LOST_PACKET_NANOS = 1_500_000_000L;
 
     /**
-     * An endpoint is ejected after about 10 s without a response, but it may only be busy. It counts as dead once it
-     * has stayed ejected for this long. Together, the two periods match the usual response timeout of 60 s.
+     * An endpoint that stops responding is ejected after about 10 s, but may only be busy. It counts as dead after
+     * another 50 s, which adds up to the usual 60 s response timeout.
      */
     static final long BUSY_NANOS = 50_000_000_000L;
 
@@ -43,8 +43,8 @@ public final class EjectionState {
     private volatile boolean refused;
 
     /**
-     * When the endpoint's host last showed, at the TCP level, that it was alive while a request was waiting for a
-     * response. 0 if it never has.
+     * When the endpoint was last seen to be busy, or 0 if never. A busy endpoint responds at the TCP level but keeps a
+     * request waiting.
      */
     private volatile long busyNanos;
 
@@ -83,10 +83,7 @@ public final class EjectionState {
         };
     }
 
-    /**
-     * Returns whether the endpoint is ejected even though it accepts connections, because it does not respond or
-     * responds with errors.
-     */
+    /** Returns whether the endpoint is ejected for bad or missing responses, as opposed to connection failures. */
     boolean isJudged() {
         Ejection now = current.get();
         return now != null && !now.reason().unreachable();
@@ -203,8 +200,8 @@ public final class EjectionState {
     }
 
     /**
-     * Records a response from the endpoint, and ends its ejection if the response shows that the reason no longer
-     * applies. That is the case if it was ejected for not responding, or for being too busy to accept connections.
+     * Records a response. This restores an endpoint that was ejected for being unresponsive or too busy to accept
+     * connections.
      */
     public void answered(long nowNanos) {
         Ejection before = current.get();

@@ -71,8 +71,8 @@ public final class EndpointHealth {
     }
 
     /**
-     * Stops requests from waiting for this endpoint. Normally, requests for a paused or sleeping endpoint wait until
-     * its backend resumes it. Call this when that backend stops reporting, because they would then wait in vain.
+     * Stops holding requests for this paused or sleeping endpoint. Call this when its backend is gone and can no longer
+     * resume it.
      */
     public void abandonHolds() {
         update(before -> before.withHoldsAbandoned(Instant.now()));

@@ -92,18 +92,15 @@ public final class ErrorWindow {
         return isCurrent(nowNanos) ? (double) counted() / Math.max(1, responses - responsesBefore) : 0;
     }
 
-    /**
-     * Returns the number of errors in the latest window, or 0 if that window began more than two window lengths ago.
-     */
+    /** Returns the number of errors in the latest window, or 0 if the window is stale. */
     long all(long nowNanos) {
         return isRecent(nowNanos) ? all.get() : 0;
     }
 
     /**
-     * Returns the number of responses since the latest time window began. Only an error starts a window, so there may
-     * be no recent one. The lifetime count is returned in that case.
+     * Returns the number of responses since the latest window began. Without a recent window, returns the total.
      *
-     * @param responses the endpoint's lifetime response count
+     * @param responses the endpoint's total number of responses so far
      */
     long responses(long responses, long nowNanos) {
         return isRecent(nowNanos) ? responses - responsesBefore : responses;

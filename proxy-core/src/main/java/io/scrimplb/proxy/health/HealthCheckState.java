@@ -11,8 +11,7 @@ import java.util.random.RandomGenerator;
  */
 public final class HealthCheckState {
     /**
-     * Maximum delay until the next check when a result suggests that the endpoint's health has changed. It applies even
-     * if the configured interval is longer, so that the change is confirmed quickly.
+     * A suspected change in the endpoint's health is rechecked within a second, regardless of the configured interval.
      */
     static final long CONFIRM_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -49,9 +48,8 @@ public final class HealthCheckState {
     /**
      * Creates the state for one endpoint.
      *
-     * @param local whether the endpoint is on this host. Some hosts cannot connect to their own external address, so
-     *     every check could fail although the endpoint works. A local endpoint's failures therefore count only after it
-     *     has passed at least one check
+     * @param local true if a machine is checking its own applications, false for the proxy's checks. Some hosts cannot
+     *     connect to their own external address, so local failures are ignored until one check has passed
      */
     public HealthCheckState(RandomGenerator random, boolean local) {
         this.random = random;
@@ -86,9 +84,8 @@ public final class HealthCheckState {
             return false;
         }
         contradictions++;
-        // Changing the verdict normally takes several consecutive results, but a single refused connection is enough.
-        // If there is no verdict yet, any single result other than a timeout is enough. A timeout is inconclusive,
-        // because the check may have been stuck behind a slow request.
+        // Normally, several checks must agree before the health status changes. One is enough if the connection was
+        // refused or there is no status yet. A timeout is weaker evidence, since the endpoint may only be busy.
         boolean certain = outcome == Outcome.REFUSED || (undecided && outcome != Outcome.TIMEOUT);
         if (!certain && contradictions < (healthy ? spec.down() : spec.up())) {
             return false;

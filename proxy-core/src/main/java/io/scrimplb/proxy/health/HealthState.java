@@ -136,9 +136,8 @@ public final class HealthState {
     }
 
     /**
-     * Returns {@code next}, with the health check results cleared if this transition pauses or resumes the endpoint. A
-     * resumed endpoint therefore counts as healthy at once. That is safe because its backend checks it before resuming
-     * it.
+     * Resets the health check results in {@code next} when the endpoint is paused or resumed. A resumed endpoint can
+     * safely count as healthy, because the backend has just checked it.
      */
     private HealthState afterHold(HealthState next, Instant now) {
         return next.isHeld() == isHeld() ? next : next.with(Check.PASSED, now);
@@ -170,8 +169,8 @@ public final class HealthState {
     // ---- Results
 
     /**
-     * Returns how suitable the endpoint is for new requests. An endpoint can also be taken out of use because client
-     * requests to it have failed. That is tracked elsewhere and is not reflected in the result.
+     * Returns how suitable the endpoint is for new requests. This ignores failed client requests, which are tracked
+     * separately.
      */
     Standing standing() {
         return standing;
@@ -198,13 +197,8 @@ public final class HealthState {
     }
 
     /**
-     * Returns whether an endpoint that is marked unhealthy might be overloaded rather than down. Both this proxy and
-     * the endpoint's backend run health checks, and overload makes them time out. It is assumed if:
-     *
-     * <ul>
-     * <li>this proxy's checks are timing out, but have not been for long, or
-     * <li>this proxy's checks pass and only the backend reports a failure, which might be a timeout.
-     * </ul>
+     * Returns whether an unhealthy endpoint might be overloaded rather than dead. For example, an endpoint gets the
+     * benefit of the doubt if its health checks have only just begun to time out.
      */
     private boolean mayBeBusy(long nowNanos) {
         Long lateNanos = check.lateNanos();

@@ -44,14 +44,12 @@ public final class OutlierDetector {
     }
 
     /**
-     * Returns whether one more endpoint can be ejected for bad or missing responses without exceeding {@code
-     * maxPercent}.
-     *
-     * <p>Endpoints that are down for other reasons do not count toward the total. If they did, the limit could allow
-     * the last working endpoint to be ejected.
+     * Returns whether one more endpoint can be ejected for poor responses without exceeding {@code maxPercent}.
+     * Endpoints that are down for other reasons are left out of the calculation. For example, if nine of ten endpoints
+     * are unreachable, the last one counts as 100%.
      *
      * @param one the endpoint to eject
-     * @param all all endpoints of the upstream, including the endpoint to eject
+     * @param all all endpoints of the upstream, including {@code one}
      * @param maxPercent the maximum percentage of ejected endpoints, from 0 to 100
      */
     public static boolean mayEject(EndpointHealth one, List<EndpointHealth> all, int maxPercent) {

@@ -3,12 +3,10 @@ package io.scrimplb.proxy.health;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Limits how often the proxy retries an application's requests, so that retries do not worsen an overload. In each
- * 10-second window, the budget is one retry for every five requests, plus a fixed allowance for applications with
- * little traffic. A retry after a failed connection attempt does not count, because that attempt put no load on the
- * application.
+ * Keeps retries from worsening an application's overload. Each 10-second window allows 50 retries, plus one for every
+ * five requests. Retrying a failed connection attempt is free.
  *
- * <p>Thread-safe and lock-free. A race at the end of a window may allow a few extra retries.
+ * <p>Thread-safe and lock-free. A race may allow a few extra retries.
  */
 public final class RetryBudget {
     static final long WINDOW_NANOS = 10_000_000_000L;

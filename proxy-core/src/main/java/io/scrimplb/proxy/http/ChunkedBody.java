@@ -21,8 +21,8 @@ public final class ChunkedBody {
     private static final int MAX_EXTENSION_BYTES = 256;
 
     /**
-     * Limits chunk extensions, which do not count toward the body size limit (CVE-2023-39326). A body may contain one
-     * byte of extensions for each byte of data, plus this many bytes.
+     * Chunk extensions do not count toward the body size limit, so an attacker could pad a small body with them
+     * (CVE-2023-39326). We therefore limit their total size to the size of the data plus 16 KiB.
      */
     private static final int MAX_EXTENSION_EXCESS_BYTES = 16 * 1024;
 
@@ -68,8 +68,8 @@ public final class ChunkedBody {
     private @Nullable ByteArrayOutputStream trailers;
     private byte[] allowedTrailers = TrailerFields.NONE;
 
-    // runStart and runEnd delimit the input bytes that take() will return as a slice. If bytes in the middle must be
-    // dropped, a slice will not do, so the result is assembled in "copy".
+    // The range of input bytes that take() can return without copying. If bytes in the middle must be left out, the
+    // pieces are joined in "copy" instead.
     private int runStart;
     private int runEnd;
     private @Nullable ByteBuf copy;
@@ -292,8 +292,7 @@ public final class ChunkedBody {
             trailers = section;
         }
         if (b == '\n' && state != State.TRAILER_LF) {
-            // Reject a bare LF now instead of at the end of the trailers. The end is marked by CRLF, so with a sender
-            // that omits CRs we could wait for it forever.
+            // Reject a bare LF immediately, to avoid waiting forever for a final CRLF.
             throw BAD_TRAILER_LINE;
         }
         if (section.size() == TrailerFields.MAX_BYTES) {

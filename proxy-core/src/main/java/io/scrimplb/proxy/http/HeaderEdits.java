@@ -81,8 +81,8 @@ public final class HeaderEdits {
     }
 
     /**
-     * Reserves cookie name prefixes for the proxy's own cookies. A cookie with such a prefix is dropped if it is set by
-     * the application, or by a header edit added after this call. See {@link #dropReserved}.
+     * Reserves cookie name prefixes, so that the application cannot overwrite the proxy's own cookies. Header edits
+     * added after this call cannot set these cookies either. See {@link #dropReserved}.
      */
     public void reserveCookies(List<String> beginnings) {
         reservedCookies = beginnings;

@@ -22,9 +22,9 @@ public final class IdentityHeaders {
         CLIENT,
 
         /**
-         * A load balancer in front of this one. We accept the built-in identity headers from it, since every load
-         * balancer strips those from its clients' requests. We do not accept identity headers with custom names, since
-         * the parent may not know that it has to strip them.
+         * A Scrimp load balancer in front of this one. It may send well-known identity headers such as {@code
+         * Remote-User}. Custom identity headers are not trusted, because the parent may have passed them on from a
+         * client unchecked.
          */
         PARENT,
 
@@ -144,11 +144,10 @@ public final class IdentityHeaders {
     }
 
     /**
-     * Returns true if a header carries a user's identity and {@code sender} is not trusted to set it.
+     * Returns true for an identity header that {@code sender} may not set.
      *
-     * <p>{@linkplain HeaderField#isSpellingOf Alternative spellings}, such as {@code Remote_User} for {@code
-     * Remote-User}, are forbidden for every sender. Some applications treat both as the same header, whereas a trusted
-     * proxy may strip only the standard spelling from its clients' requests.
+     * <p>{@linkplain HeaderField#isSpellingOf Alternative spellings} are always forbidden. For example, a forged {@code
+     * Remote_User} can slip past a trusted proxy and reach the application as {@code Remote-User}.
      *
      * @param start the start index of the header name
      * @param end the end index of the header name, exclusive

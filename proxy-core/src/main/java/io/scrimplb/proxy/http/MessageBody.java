@@ -175,8 +175,8 @@ public final class MessageBody {
     }
 
     /**
-     * Returns the trailer lines that remain to be sent once the body is complete. If the body is forwarded with chunked
-     * encoding, there are none, because they were already included in the last chunk.
+     * Returns the trailers to send after the body. Empty for chunked output, where the last chunk already contains the
+     * trailers.
      */
     public byte[] trailers() {
         return kind == Kind.CHUNKED ? chunks().trailers() : trailers;

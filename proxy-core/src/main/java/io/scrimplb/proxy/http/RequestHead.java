@@ -151,17 +151,16 @@ public final class RequestHead {
     public RequestHead copy() {
         RequestHead copy = new RequestHead();
         parseInto(copy, Arrays.copyOf(bytes, length), length);
-        // Normalising may have shortened the path in place, leaving stale bytes in front of it. Parsing again includes
-        // those bytes, so restore the correct start positions.
+        // Use the original's offsets instead of the newly parsed ones. Normalising a path such as /a/../b moves its
+        // start within the buffer, which the parser cannot know.
         copy.targetStart = targetStart;
         copy.pathStart = pathStart;
         return copy;
     }
 
     /**
-     * Removes the identity headers, such as {@code Remote-User}, that {@code sender} is not trusted to send. The head
-     * must be valid. Call this before {@code normalisePath}, because removing a header parses the head again, which
-     * requires the original request line.
+     * Removes identity headers, such as {@code Remote-User}, that {@code sender} may not set. The head must be valid.
+     * Call this before {@code normalisePath}, because the original request line may be reparsed.
      */
     public void removeIdentity(IdentityHeaders identity, IdentityHeaders.Sender sender) {
         int end = length;
@@ -281,11 +280,10 @@ public final class RequestHead {
     }
 
     /**
-     * Returns whether the {@code Upgrade} header names exactly one protocol, and that protocol is neither a version of
-     * HTTP nor TLS. The proxy does not inspect an upgraded connection, so those protocols would let the client smuggle
-     * requests past it.
+     * Returns whether the {@code Upgrade} header names a single, safe protocol. Upgrades to HTTP or TLS are unsafe,
+     * because they let a client smuggle requests past the proxy.
      *
-     * <p>Upgrades are not limited to GET, because the Docker and Kubernetes APIs upgrade POST requests.
+     * <p>Any method is allowed, because the Docker and Kubernetes APIs upgrade POST requests.
      */
     private boolean mayUpgrade() {
         int from = lines.valueStart[upgradeLine];
@@ -381,9 +379,8 @@ public final class RequestHead {
     /**
      * Replaces the path with its {@linkplain RequestPath#normalised normalised form}.
      *
-     * <p>Changing the path of a signed S3 request would break the signature. Such a path is therefore normalised only
-     * if it {@linkplain RequestPath#mayLoseSegments() may lose segments}, as {@code /a/../b} does. A client gains
-     * nothing by faking a signature, because routes and filters check every interpretation of the path.
+     * <p>A signed S3 request keeps its path, because any change breaks the signature. This cannot bypass access rules,
+     * which check every interpretation of a path. Paths like {@code /a/../b} are normalised even if signed.
      */
     public void normalisePath() {
         RequestPath sent = path();

@@ -62,15 +62,14 @@ public final class RequestPath {
     private static final int MAX_WORK = 32 * 1024;
 
     /**
-     * How many scans of a path are charged against {@code MAX_WORK} for each interpretation that is examined. One more
-     * scan is charged for each transformation that is tried on it, such as turning backslashes into slashes.
+     * Servers may interpret a path like {@code /a%2Fb} in several ways. When estimating the CPU cost of checking them
+     * all, we assume at least three scans per interpretation.
      */
     private static final int PASSES_PER_READING = 3;
 
     /**
-     * Maximum length of a path that can be analysed, chosen to stay within {@link #MAX_WORK}. The limit applies after
-     * the parts that no route or filter examines have been cut off. A path that is still too long is rejected as
-     * ambiguous.
+     * We analyse at most 2 KiB of a path for tricks such as encoded slashes. If routing or filtering requires analysing
+     * more, the path is rejected as ambiguous.
      */
     private static final int MAX_READING_BYTES = MAX_WORK / 16;
 
@@ -99,12 +98,10 @@ public final class RequestPath {
     private static final HexFormat HEX = HexFormat.of().withUpperCase();
 
     /**
-     * A transformation that some applications apply to a path, such as decoding.
+     * A transformation that some applications apply to a path, such as percent-decoding.
      *
-     * <p>The static lists of steps are declared in this record so that they are initialized lazily.
-     *
-     * @param triggers the step is tried only if the path contains one of these characters. Because slashes and dots are
-     *     so common, {@code /} here stands for {@code //}, and {@code .} stands for {@code /.}
+     * @param triggers the step is skipped unless the path contains one of these characters. Here, "/" stands for "//"
+     *     and "." stands for "/."
      * @param edit transforms a path in place and returns the new length
      */
     private record Step(String triggers, ToIntFunction<byte[]> edit) {
@@ -161,8 +158,8 @@ public final class RequestPath {
     private int knownReach;
 
     /**
-     * The smallest number of leading bytes of this path that has proved too complex to analyse. A request to analyse
-     * that many or more fails at once.
+     * Remembers a failed analysis, to avoid repeating it. For example, 100 means that the first 100 bytes of the path
+     * were already too complex to analyse.
      */
     private int failedReach = Integer.MAX_VALUE;
 
@@ -343,12 +340,9 @@ public final class RequestPath {
     }
 
     /**
-     * Returns how many leading bytes of this request path must be analysed to compare it safely with the {@code
-     * configured} paths.
-     *
-     * <p>All interpretations of the request path share an {@link #beginning unambiguous prefix}, such as {@code
-     * /docs/a} for {@code /docs/a%2Fb}. They can disagree about a configured path only if it too starts with that
-     * prefix, ignoring case. The result is the length of the longest such configured path, or 0 if there is none.
+     * Returns how many leading bytes of this path matter for routing or filtering. This is the length of the longest
+     * configured path that could match, or 0 if none can. For example, if only {@code /docs/} could match, six bytes
+     * matter.
      *
      * @param configured the paths of routes or filters
      */
@@ -364,14 +358,13 @@ public final class RequestPath {
     }
 
     /**
-     * Returns whether {@code test} objects to any of the ways in which an application might interpret this path. For
-     * example, {@code /a/..;/b} is also tested as {@code /b}. If there are too many interpretations to check, returns
-     * true to be safe.
+     * Tests every way in which an application might interpret this path. For example, {@code /a/..;/b} is also tested
+     * as {@code /b}.
      *
-     * @param reach how many leading bytes the test examines; see {@link #reach}. The strings passed to the test may be
-     *     cut off after that many bytes, so pass the path's length to get them whole. The special value 0 tests only
-     *     the usual interpretation, {@link #decoded}
+     * @param reach how many leading bytes the test needs; the rest may be cut off. With 0, only {@link #decoded} is
+     *     tested. See {@link #reach}
      * @param test returns true if a path must be refused
+     * @return true if any interpretation is refused, or if there are too many to check
      */
     public boolean anyReading(int reach, Predicate<String> test) {
         if (reach == 0) {
@@ -387,14 +380,11 @@ public final class RequestPath {
     }
 
     /**
-     * Returns this path's aliases: other paths that may lead to the same resource. For example, PHP frameworks treat
-     * {@code /index.php/admin} as {@code /admin}, so access filters for {@code /admin} must cover both paths. Windows
-     * causes aliases too, by ignoring trailing dots and NTFS stream names.
+     * Returns other paths that may lead to the same resource. For example, PHP frameworks treat {@code
+     * /index.php/admin} as {@code /admin}, so the access filters of {@code /admin} must apply to both. Aliases do not
+     * affect routing.
      *
-     * <p>Aliases are used only to find the access filters that apply. Legitimate requests often have them, so a request
-     * is not rejected as ambiguous merely because an alias would match another route.
-     *
-     * @param reach how many leading bytes the caller examines; see {@link #anyReading}
+     * @param reach how many leading bytes of the path the caller needs; see {@link #anyReading}
      */
     public List<Alias> aliases(int reach) {
         List<String> all = reach == 0 ? List.of() : readings(reach);
@@ -514,9 +504,8 @@ public final class RequestPath {
         if (first.length() > MAX_READING_BYTES) {
             return List.of();
         }
-        // The interpretations found here are compared with paths that contain no percent escapes. Escapes such as %20
-        // cannot change the path's structure, so decode them up front. Escapes such as %2F can, so the loop below
-        // considers them both decoded and undecoded.
+        // Decode harmless escapes like %20 up front. Escapes like %2F can change the path's structure, so the loop
+        // tries them both ways.
         List<String> found = new ArrayList<>();
         found.add(decode(first, b -> !isUnreserved(b) && b != '%' && !isSeparator(b)));
         int work = 0;
@@ -540,17 +529,13 @@ public final class RequestPath {
     }
 
     /**
-     * Makes a path cheaper to analyse by removing bytes that cannot end up among the first {@code reach} bytes, which
-     * are all that routes and filters compare. Drops the end of the path and truncates long runs of {@linkplain
-     * #isOrdinary ordinary characters}.
-     *
-     * <p>A path that {@linkplain #mayLoseSegments() may lose segments} is returned unchanged, because its end can move
-     * to the front: {@code /long/../admin} becomes {@code /admin}.
+     * Shortens a long path to speed up analysis. We drop only bytes that cannot affect the first {@code reach} bytes of
+     * the decoded path. For example, {@code /long/../admin} stays whole, because resolving it moves {@code /admin} to
+     * the front.
      */
     private String shorten(String reading, int reach) {
-        // Routes and filters compare the first 'reach' bytes, but may do so after "/index.php" has been removed from
-        // the path, as PHP frameworks do. Keep enough extra bytes to make up for that, plus one to see whether a
-        // matched prefix ends a segment ("/admin/") or not ("/admins").
+        // Keep extra bytes in case the application strips "/index.php" from the path. One further byte lets us tell
+        // "/admin/" from "/admins".
         int enough = reach + FRONT_CONTROLLER.length();
         if (reading.length() <= enough || mayLoseSegments()) {
             return reading;
@@ -574,9 +559,8 @@ public final class RequestPath {
             plainLength = appendDecoded(plain, plainLength, path[i]);
             byte last = plain[plainLength - 1];
             boolean ordinary = isOrdinary(last) && plain[Math.max(0, plainLength - 2)] != '%';
-            // "lasting" counts only bytes that survive in every interpretation of the path. An application might strip
-            // path parameters (";v=1") and NTFS stream names (":name"), so leave those out. Both are assumed to extend
-            // to the next unencoded slash.
+            // Some applications strip path parameters (";v=1") and NTFS stream names (":name"). Do not count those
+            // bytes toward the required length, or we might cut the path too early.
             removable = last == ';' || (mayHaveStream && last == ':') || (removable && path[i] != '/');
             lasting += ordinary && !removable ? 1 : 0;
             word = ordinary && plainLength > before ? word + 1 : 0;
@@ -590,9 +574,8 @@ public final class RequestPath {
      * This does not check whether the byte is part of a percent escape.
      */
     private static boolean isOrdinary(byte b) {
-        // A non-ASCII byte is not ordinary if it could help to disguise an ASCII character as overlong UTF-8, as 0xc0
-        // does in 0xc0 0xaf ("/"). Those bytes are 0xc0, 0xc1, 0xe0, 0xf0, 0x80 and 0x81, and for all of them (b &
-        // 0x0e) is zero.
+        // Overlong UTF-8 can disguise ASCII characters; for example, some servers decode 0xc0 0xaf as "/". The mask
+        // catches the bytes needed for this (0x80, 0x81, 0xc0, 0xc1, 0xe0 and 0xf0), plus a few harmless ones.
         return b < 0 ? (b & 0x0e) != 0 : !isPadding(b) && !isSeparator(b) && b != '%' && b != ':' && b != '$';
     }
 

@@ -12,9 +12,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ResponseHead {
     /**
-     * Maximum number of header lines in a response, high enough for applications that set hundreds of cookies. It
-     * bounds the CPU time for removing hop-by-hop headers, which compares every line with every name listed in the
-     * {@code Connection} header.
+     * Maximum number of header lines in a response. This allows hundreds of cookies, while bounding the quadratic cost
+     * of removing hop-by-hop headers.
      */
     public static final int MAX_LINES = 1000;
 
@@ -171,9 +170,8 @@ public final class ResponseHead {
     }
 
     /**
-     * Marks the body's length as unknown. Call this if the proxy transforms the body, for example by compressing it, so
-     * that the endpoint's Content-Length or chunking no longer applies. A chunked body may still end with trailers, so
-     * it is flagged as {@code http2}, where trailers do not require chunks.
+     * Marks the body's length as unknown. Call this when changing the body, for example by compressing it. Any trailers
+     * are preserved.
      */
     public void dropFraming() {
         http2 |= lines.chunked;

@@ -13,9 +13,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class ResponseRepair {
     /**
-     * Matches the control characters that we repair by replacing them with spaces. NUL and CR are not repaired, so a
-     * head that contains a stray one stays invalid. Some parsers treat them as the end of a value or line, which makes
-     * such a head ambiguous.
+     * Matches the control characters that are safe to replace with spaces. NUL and CR are excluded, because some
+     * parsers treat them as the end of a value or line.
      */
     private static final Pattern CONTROL = Pattern.compile("[\\x01-\\x08\\x0b\\x0c\\x0e-\\x1f\\x7f]");
 

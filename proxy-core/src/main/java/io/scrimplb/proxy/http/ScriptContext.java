@@ -34,12 +34,11 @@ public record ScriptContext(
     }
 
     /**
-     * Records that a rewrite replaced {@code outside} with {@code inside} at the start of a request's path. Both
-     * strings are percent-encoded.
+     * A rewrite of the start of a path, such as {@code /shop} to {@code /app}. Both strings are percent-encoded.
      *
-     * @param outside the replaced part of the path, as the client sent it
+     * @param outside the original part, as sent by the client
      * @param inside the replacement
-     * @param whole true if the rewrite replaced the entire path, and false if it replaced a configured prefix
+     * @param whole true if the entire path was replaced, rather than a prefix
      */
     public record Mount(String outside, String inside, boolean whole) {
         public static final Mount ROOT = new Mount("", "", false);
@@ -78,9 +77,9 @@ public record ScriptContext(
     }
 
     /**
-     * Combines the contexts of a request that has passed through two load balancers: first a parent ({@code this}) and
-     * then a child. The details of the client's connection come from the parent. The path rewrites of both are chained,
-     * and a user authenticated by the child takes precedence.
+     * Returns the context of a request that passed through two load balancers: first the parent ({@code this}), then
+     * {@code child}. The connection details come from the parent, and the path rewrites of both apply. If both
+     * authenticated a user, the child's user is kept.
      */
     public ScriptContext followedBy(ScriptContext child) {
         return new ScriptContext(

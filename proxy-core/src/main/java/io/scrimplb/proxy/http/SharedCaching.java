@@ -23,11 +23,8 @@ public final class SharedCaching {
     private SharedCaching() {}
 
     /**
-     * Tries to mark a response as private, so that the proxy can add a cookie without a shared cache storing it (RFC
-     * 9111, 4.2.2).
-     *
-     * <p>The response is left unchanged if the application has explicitly made it cacheable by shared caches and has
-     * set no cookie of its own. It is also left unchanged if a CDN-specific header allows caching.
+     * Tries to mark a response as private, so that shared caches do not store the proxy's cookie (RFC 9111, 4.2.2).
+     * This can fail if the application has explicitly asked for shared caching.
      *
      * @param edits receives the header edit
      * @return whether the response is now private
@@ -56,8 +53,7 @@ public final class SharedCaching {
 
     /**
      * Returns whether the application explicitly wants shared caches, such as CDNs, to store the response. {@code
-     * public} normally signals that, but not in {@code public, max-age=0}: frameworks send this by default with every
-     * file, and the response is stale at once.
+     * public, max-age=0} does not count, because frameworks send it by default.
      */
     private static boolean isForSharedCaches(String control, boolean expiresLater) {
         return SHARED.matcher(control).find()

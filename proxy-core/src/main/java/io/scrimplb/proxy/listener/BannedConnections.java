@@ -51,9 +51,8 @@ public final class BannedConnections {
     }
 
     /**
-     * Returns whether a new connection must be closed because its client is banned. Always false for HTTP listeners
-     * while a certificate authority is validating a domain, because the authority must be able to connect even if its
-     * address happens to be banned.
+     * Returns whether to refuse a new connection because the client is banned. HTTP listeners refuse no connections
+     * during domain validation, so that a ban cannot lock out the certificate authority.
      */
     static boolean refuses(Channel channel, ListenerHandle listener, ProxyContext context) {
         return isBanned(channel, context)

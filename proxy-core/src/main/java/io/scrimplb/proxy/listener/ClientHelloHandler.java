@@ -31,12 +31,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads the ClientHello, selects a certificate and installs the TLS engine. If there is no certificate for the
- * requested name, the client gets an unrecognized_name alert.
+ * Reads the host name from the TLS ClientHello and sets up the connection for that host. The name determines the
+ * certificate, whether a client certificate is requested, and whether TLS is passed through. A name without a
+ * certificate gets an unrecognized_name alert.
  *
- * <p>The requested name also decides whether to use TLS passthrough or ask for a client certificate. A client may later
- * reuse the connection for another host (RFC 9113, 9.1.1). If that host needs either feature, the proxy responds with
- * 421, which makes the client open a new connection.
+ * <p>A client may later reuse the connection for another host (RFC 9113, 9.1.1). If that host needs passthrough or
+ * client certificates, the proxy answers 421 to force a new connection.
  */
 final class ClientHelloHandler extends SweepableHandler {
     private static final Logger log = LoggerFactory.getLogger(ClientHelloHandler.class);
@@ -185,8 +185,8 @@ final class ClientHelloHandler extends SweepableHandler {
         // per connection.
         engine.setHandshakeTimeoutMillis(0);
         ChannelPipeline pipeline = ctx.pipeline();
-        // Passes only complete TLS records to the engine. Given a partial record, the engine would retain the event
-        // loop's shared read buffer until the rest arrived.
+        // Collects complete TLS records. Given half a record, the TLS handler could hold on to a read buffer that other
+        // connections need.
         pipeline.addLast(records);
         // Encrypts and decrypts.
         pipeline.addLast(engine);

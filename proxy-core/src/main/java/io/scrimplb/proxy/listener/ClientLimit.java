@@ -12,8 +12,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 /** Limits the number of client connections across all listeners, both in total and per client. Thread-safe. */
 public final class ClientLimit {
     /**
-     * Clients may normally pause a download for longer than the idle timeout. This stops being allowed once this
-     * fraction of the connection limit is in use.
+     * Connections count as scarce above 75% of the limit. Clients may then no longer pause downloads beyond the idle
+     * timeout.
      */
     private static final double SHORTAGE_FROM = 0.75;
 

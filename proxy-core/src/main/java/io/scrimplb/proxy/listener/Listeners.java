@@ -245,8 +245,8 @@ public final class Listeners {
         });
         unused.values().forEach(DatagramState::discard);
         datagramsHeld = false;
-        // Start only the UDP listeners, because TCP sockets are handed between processes in a separate step. If that
-        // step is in progress, accepting here would take connections that are meant for the new process.
+        // Start only the UDP listeners. The TCP sockets may be in the middle of a handover, and we must not steal the
+        // new process's connections.
         if (accepting()) {
             all().filter(open -> open.address().udp()).forEach(open -> open.sockets.accept());
         }
@@ -263,8 +263,8 @@ public final class Listeners {
     }
 
     /**
-     * Allows the sockets inherited from the previous process to accept connections. Both processes may accept on them
-     * for a while. If {@code pause} has been called, accepting starts only after {@code accept} is called too.
+     * Starts accepting connections on the inherited sockets, unless the listeners are paused. The previous process may
+     * keep accepting on the same sockets for a while.
      */
     public void acceptInherited() {
         held = false;

@@ -68,9 +68,8 @@ public final class CompiledListener {
     }
 
     /**
-     * Returns the upstream to which a host's TLS connections are passed through, or null if the proxy should terminate
-     * TLS itself. If both a passthrough route and an HTTP route match the host, the more specific one decides.
-     * Passthrough wins a tie.
+     * Returns the host's TLS passthrough upstream, or null if the proxy should terminate TLS. A more specific HTTP
+     * route wins; for example, shop.example.com beats a passthrough for *.example.com.
      *
      * @param host the server name sent by the client, or null
      */

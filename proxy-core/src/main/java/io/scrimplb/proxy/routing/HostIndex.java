@@ -104,8 +104,8 @@ final class HostIndex {
         for (int i = hostLength - 1; i >= 0; i--) {
             byte b = lower(host[hostOffset + i]);
             state = table.step(state, b);
-            // Wildcards are stored without the "*". For a.example.com, look up ".com", ".example.com" and then the full
-            // name. Skip a full name that starts with a dot, because it would be mistaken for a wildcard's key.
+            // For a.example.com, look up ".com", ".example.com" and then the whole name. Keys with a leading dot stand
+            // for wildcards, so they must never count as an exact match.
             if (i == 0 ? b != '.' : b == '.' && wildcards > 0) {
                 PathIndex paths = get(NameHashTable.hash(state), host, hostOffset + i, hostLength - i);
                 if (paths != null) {

@@ -105,8 +105,8 @@ public final class ListenerHandle {
     }
 
     /**
-     * Returns whether the listener has been closed long enough to discard its routes. The routes are kept for a while
-     * because connections accepted just before the listener closed still need them.
+     * Returns whether a closed listener's routes can now be discarded. They are kept briefly for connections accepted
+     * at the last moment.
      */
     public boolean forgotten(long nowNanos) {
         return retired && nowNanos - retiredNanos > REMEMBERED_NANOS;

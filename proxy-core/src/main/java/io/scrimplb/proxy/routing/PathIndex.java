@@ -27,11 +27,11 @@ interface PathIndex {
     int size();
 
     /**
-     * Returns an upper bound on the length, in bytes, of the path prefixes in this index that start with {@code
-     * beginning}. Case is ignored.
+     * Returns the length of the longest route prefix that starts with {@code beginning}, ignoring case. For example,
+     * with a route for {@code /admin}, the result for {@code /ad} is 6. Implementations may overestimate.
      *
-     * @param beginning the bytes to look for, in lower case
-     * @return the bound, or 0 if there is no such prefix
+     * @param beginning the start of a path, in lower case
+     * @return the length in bytes, or 0 if there is no such prefix
      */
     int reach(byte[] beginning);
 

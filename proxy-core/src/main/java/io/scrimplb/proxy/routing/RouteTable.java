@@ -35,8 +35,8 @@ public final class RouteTable {
     private final int size;
 
     /**
-     * Set once a route for a path other than {@code /} has access filters, and not cleared when that route is removed.
-     * While it is false, {@link #mayResembleProtectedPath} can skip its check.
+     * Whether any path other than {@code /} has ever had access filters. If not, {@link #mayResembleProtectedPath} can
+     * skip its check.
      */
     private final boolean mayProtectPaths;
 
@@ -205,10 +205,10 @@ public final class RouteTable {
     }
 
     /**
-     * Returns how many bytes at the start of the path must be examined to match it against the route and rewrite
-     * prefixes of the request's host. See {@link RequestPath#reach}.
+     * Returns how many leading bytes of the path can affect routing or rewriting for this request. Callers can save
+     * work by ignoring the rest of a long path. See {@link RequestPath#reach}.
      *
-     * @param directory prepended to the path before the lookup; may be empty
+     * @param directory a prefix to put in front of the path; may be empty
      */
     public int reach(RequestHead head, String directory, RequestPath path) {
         byte[] beginning = (directory + path.beginning()).getBytes(StandardCharsets.ISO_8859_1);

@@ -93,14 +93,10 @@ public final class Snapshot {
     }
 
     /**
-     * Returns the route table that ordinary clients use, so that its path restrictions can also be applied to a request
-     * from a parent load balancer.
+     * Requests from a parent load balancer must obey the same access rules as direct requests, such as a login for
+     * {@code /admin}. This method finds the route table for direct requests, which contains those rules.
      *
-     * <p>A parent connects to a dedicated listener that sends everything to one application. However, one of that
-     * application's paths, such as {@code /admin}, may be protected by the route of a second application. That route
-     * appears only in the ordinary table.
-     *
-     * @return the table, or null (without allocating) if the host has no restricted paths
+     * @return the table, or null if the host has no restricted paths
      */
     public @Nullable RouteTable protectedRoutesAround(Route ofParents, RequestHead head) {
         for (RouteTable routes : ofClients) {
@@ -140,8 +136,8 @@ public final class Snapshot {
     }
 
     /**
-     * Returns the TLS passthrough upstream for a host, or null if the proxy must terminate TLS itself. The result is
-     * also null if a passthrough route matches the host but an HTTP route matches it more specifically.
+     * Returns a host's TLS passthrough upstream, or null if the proxy must terminate TLS. A more specific HTTP route
+     * overrides a wildcard passthrough.
      *
      * @param host the server name sent by the client, or null
      */

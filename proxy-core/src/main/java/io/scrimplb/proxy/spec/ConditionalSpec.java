@@ -6,20 +6,20 @@ import java.util.function.UnaryOperator;
 /**
  * Applies a filter only to matching requests.
  *
- * <p>For a {@linkplain #protection protective} filter, extra rules prevent bypasses:
+ * <p>Clients must not be able to evade a {@linkplain #protection protective} filter, such as a password on {@code
+ * /admin}. For such filters:
  *
  * <ul>
- * <li>The "when" condition ignores case and a trailing slash. The "unless" conditions match strictly.
- * <li>If servers could interpret a path in several ways and only some of them match, the request gets a 400.
- * <li>The conditions are also tested against the {@linkplain RewriteSpec rewritten} path and the served {@linkplain
- * LocalContent file}.
+ * <li>{@code when} also matches variants like {@code /ADMIN/}, but {@code unless} does not.
+ * <li>If only some applications read the path as {@code /admin}, the request gets a 400.
+ * <li>The {@linkplain RewriteSpec rewritten} path and the path of the served {@linkplain LocalContent file} are checked
+ * too.
  * </ul>
  *
- * <p>Browsers send CORS preflights without credentials, so the OPTIONS method can be exempted from access control. To
- * keep the exemption from exposing protected content, such a request is forwarded without its query, and the client
- * receives only the status and CORS headers.
+ * <p>OPTIONS requests can be exempted, because browsers send CORS preflights without credentials. The proxy forwards
+ * these without the query string. The client gets only the status and CORS headers, so no protected content can leak.
  *
- * @param unless the exemptions. The filter is skipped if any of them matches
+ * @param unless the exemptions; any match skips the filter
  * @param filter the filter, which must not itself be conditional
  */
 public record ConditionalSpec(Condition when, List<Condition> unless, FilterSpec filter) implements FilterSpec {
@@ -28,9 +28,9 @@ public record ConditionalSpec(Condition when, List<Condition> unless, FilterSpec
     }
 
     /**
-     * Returns {@code ACCESS} if the wrapped filter overwrites request headers, and otherwise that filter's own level.
-     * The application may trust the overwritten headers, so a client that evaded the filter's condition could pass off
-     * its own values as genuine.
+     * Treats a conditional filter as access control if it overwrites request headers. Suppose that it sets {@code
+     * X-Role} on {@code /admin}. A client that evades the path check could then send its own {@code X-Role} to the
+     * application.
      */
     @Override
     public Protection protection() {

@@ -28,12 +28,9 @@ public record HealthSpec(
         ALWAYS,
 
         /**
-         * Only requests that are safe to retry may reuse a connection. Other requests, such as a POST, open a new one.
-         * TLS connections are exempt from this restriction.
-         *
-         * <p>This avoids errors when an endpoint has crashed. Connecting then fails before the POST is sent, so the
-         * proxy can safely try another endpoint. On a reused connection, the proxy could not tell whether the POST had
-         * been processed.
+         * Reuses a plaintext connection only for requests that are safe to retry, such as a GET. A POST gets a new
+         * connection, so that we notice a crashed endpoint before sending anything. TLS connections are reused for all
+         * requests.
          */
         IF_REPEATABLE,
 

@@ -3,14 +3,12 @@ package io.scrimplb.proxy.spec;
 import java.util.List;
 
 /**
- * Specifies who may send identity headers, such as {@code Remote-User}. If anyone else sends them, they are stripped
- * before filters run. Headers that override the path, such as {@code X-Original-URL}, are stripped too.
- *
- * <p>Even a {@linkplain ProxySpec#trustedProxies trusted proxy} must be listed in {@code proxies} to send identity
- * headers, because most proxies pass on the headers that a client has forged.
+ * Prevents clients from forging identity headers, such as {@code Remote-User}. These headers are stripped before
+ * filters run, along with path overrides such as {@code X-Original-URL}.
  *
  * @param headers custom identity headers to strip in addition to the well-known ones
- * @param proxies the CIDR ranges that may send identity headers
+ * @param proxies the CIDR ranges that may send identity headers. Being a {@linkplain ProxySpec#trustedProxies trusted
+ *     proxy} is not enough, because most proxies pass on forged headers
  */
 public record IdentitySpec(List<String> headers, List<String> proxies) {
     /**

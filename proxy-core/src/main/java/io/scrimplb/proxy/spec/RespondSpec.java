@@ -1,17 +1,13 @@
 package io.scrimplb.proxy.spec;
 
 /**
- * A filter that answers a request with a redirect, fixed text or an error. The request is not forwarded.
+ * A filter that answers with a redirect, fixed text or an error instead of forwarding the request. It runs after all
+ * other filters except {@link RewriteSpec}. If several match, the first one answers.
  *
- * <p>Only {@link RewriteSpec} runs later than this kind of filter. If several filters of this kind match a request, the
- * first one answers.
- *
- * <p>A request for an ACME challenge path gets a 404 instead of the configured response. Otherwise, anyone who can
- * configure this filter could answer a challenge and obtain a certificate for the host.
+ * <p>ACME challenge paths always get a 404, so that this filter cannot be abused to obtain a certificate.
  *
  * @param status 200 to 599
- * @param location the {@code Location} header, or empty for none. It supports the same placeholders as other header
- *     values
+ * @param location the {@code Location} header, or empty for none; supports the usual header placeholders
  * @param type the media type of the body
  * @param body the body, sent as UTF-8 without placeholder expansion
  */

@@ -19,7 +19,7 @@ public record SpecProblem(Kind kind, String name, String message, Reason reason)
     }
     /** The kind of spec element that a problem concerns. */
     public enum Kind {
-        // For these three kinds, name() of the problem returns the name of the listener, upstream or certificate.
+        // For the next three kinds, name() is the name of the affected listener, upstream or certificate.
         LISTENER("listener"),
         UPSTREAM("upstream"),
         CERTIFICATE("certificate"),
@@ -34,8 +34,7 @@ public record SpecProblem(Kind kind, String name, String message, Reason reason)
         ENDPOINT("endpoint"),
         ROUTE("route"),
         PASSTHROUGH("passthrough of"),
-        // Each of the following exists only once per spec, so its problems need no name to identify it. The name is
-        // empty.
+        // These problems concern global settings, so their name is empty.
         LIMITS("limits"),
         TIMEOUTS("timeouts"),
         TRUSTED_PROXIES("trusted-proxies");

@@ -5,17 +5,15 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Splits an upstream's traffic between groups of application versions. Within a group, the upstream's balancing policy
- * selects the endpoint. Versions outside all groups receive no requests.
- *
- * <p>A proxy that cannot reach the active versions normally fails over to a standby group. If {@code servesElsewhere}
- * is set, the fault may lie with this proxy alone, so the failover is postponed. Requests then wait until the proxy
- * gets a new spec or learns that the active versions have really stopped.
+ * Splits an upstream's traffic between groups of application versions, such as 90% stable and 10% canary. Within a
+ * group, the upstream's balancing policy selects the endpoint. Versions outside all groups receive no requests.
  *
  * @param groups the groups in failover order; empty to ignore versions
- * @param key how to identify a client, so that it stays in one group. The fallback is the client's address
+ * @param key how to recognize a client, so that it stays in one group. Requests without the key are recognized by IP
+ *     address
  * @param pin an optional header or cookie for requesting a specific version, even a standby version
- * @param servesElsewhere whether other proxies may still reach the active versions
+ * @param servesElsewhere whether other proxies may still reach the active versions. If so, this proxy does not fail
+ *     over on its own. Requests wait until the outage is confirmed or a new spec arrives
  */
 public record SplitSpec(List<Group> groups, HashKey key, Optional<HashKey> pin, boolean servesElsewhere) {
     /** No split, so all endpoints serve regardless of their version. */
@@ -33,13 +31,10 @@ public record SplitSpec(List<Group> groups, HashKey key, Optional<HashKey> pin, 
     /**
      * A group of application versions that share one portion of the traffic.
      *
-     * <p>If the percentages of all groups add up to less than 100, the first group receives the rest. A group that ends
-     * up with 0% is still used for requests that the other groups cannot take.
-     *
      * @param versions see {@link EndpointSpec#version}
-     * @param percent the share of clients, from 0 to 100
-     * @param waits whether this is a standby group, which receives requests only when none of the groups listed before
-     *     it can serve
+     * @param percent the share of clients, from 0 to 100. Any unassigned share goes to the first group. A group with 0%
+     *     still serves as a fallback
+     * @param waits true for a standby group, used only when no earlier group can serve
      */
     public record Group(Set<String> versions, int percent, boolean waits) {
         public Group {

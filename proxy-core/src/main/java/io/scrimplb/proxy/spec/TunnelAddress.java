@@ -7,12 +7,12 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates synthetic IPv6 addresses for tunnelled backends. Endpoints need unique addresses, but backends in different
- * private networks can have the same real address.
+ * Creates unique, synthetic IPv6 addresses for tunnelled backends. Their real addresses can clash: two private networks
+ * may both use 192.168.1.2.
  *
  * <p>An address consists of the reserved prefix {@code 100::/16}, a 48-bit host number and a 64-bit backend number. The
- * host number identifies a container or other host that the backend forwards to. It is 0 for the backend itself, whose
- * address therefore lies in the discard range {@code 100::/64} (RFC 6666).
+ * host number selects a host behind the backend, such as a container. The backend itself is host 0, in the discard
+ * range {@code 100::/64} (RFC 6666).
  */
 public final class TunnelAddress {
     private static final long PREFIX = 0x0100_0000_0000_0000L;
@@ -42,8 +42,8 @@ public final class TunnelAddress {
     }
 
     /**
-     * Given the synthetic address of a host that a backend forwards to, such as a container, returns the synthetic
-     * address of the backend itself.
+     * Returns the backend through which a host, such as a container, is reached. Both the argument and the result are
+     * synthetic tunnel addresses.
      */
     public static InetAddress backendOf(InetAddress address) {
         return behind(address, 0);

@@ -48,9 +48,8 @@ public final class TcpSession extends SweepableHandler implements ByteRelay.Even
     private static final Logger log = LoggerFactory.getLogger(TcpSession.class);
 
     /**
-     * Maximum number of bytes that a client may download in a session for it to count as short. The proxy delays a
-     * client that opens many sessions at once, because large downloads use a lot of buffer memory. Short sessions are
-     * harmless, so completing one lets the client open further sessions without that delay.
+     * A session that downloads at most 64 KiB counts as short. Short sessions need little buffer memory, so the proxy
+     * lets their clients open new sessions faster.
      */
     private static final int SHORT_SESSION_BYTES = 64 * 1024;
 

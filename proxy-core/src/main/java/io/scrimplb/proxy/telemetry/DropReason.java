@@ -10,9 +10,8 @@ public enum DropReason {
     /** The datagram does not belong to an open QUIC connection. */
     NO_CONNECTION("no-connection"),
     /**
-     * An incoming datagram was sent by a blocked client, or reached a client-facing port from an endpoint or from the
-     * proxy itself. Also used for an outgoing QUIC datagram that may not be sent because its destination has not been
-     * validated.
+     * The datagram was refused for security reasons, such as a blocked client, a forwarding loop or an unvalidated QUIC
+     * address.
      */
     REFUSED("refused"),
     /** The datagram would start a new UDP flow or QUIC connection, but a limit has been reached. */

@@ -124,8 +124,8 @@ public final class StripedCounters {
         for (int first = 0; first < row.length; first += stripe) {
             int mark = markOf(first, period - 1);
             if ((long) CELL.getAcquire(row, mark) != period - 1) {
-                // This event loop has no checkpoint for the previous period, because it counted nothing then. Measure
-                // from its checkpoint for the current period instead.
+                // This event loop was idle in the previous period and took no snapshot of its counters. Measure the
+                // increase since the current period's snapshot instead.
                 mark = markOf(first, period);
                 if ((long) CELL.getAcquire(row, mark) != period) {
                     continue;

@@ -75,9 +75,8 @@ public final class CertificateTable {
         }
         first = certificates.isEmpty() ? null : certificates.get(0);
         for (ServerCertificate certificate : certificates) {
-            // Collect the defaults, for clients that ask for an unknown host. The default site is that of the first
-            // certificate. It may have both an EC and an RSA certificate, so take every certificate that shares a name
-            // with the first.
+            // Clients that ask for an unknown host get the first site's certificate. That site may have both an EC and
+            // an RSA certificate, so collect all of them.
             if (certificate == first || sharesName(certificate, certificates.get(0))) {
                 fallback = fallback.with(certificate);
             }
@@ -97,9 +96,8 @@ public final class CertificateTable {
     }
 
     /**
-     * Returns the certificate to present to a client, or null if the table is empty. Tries an exact match for the
-     * requested host, then a wildcard, then the default, skipping certificates that the client does not support. If
-     * none is left, returns the first certificate, so that the TLS engine can reject the handshake with a proper alert.
+     * Returns the best certificate for a client, or null if the table is empty. If none is suitable, returns the first
+     * certificate to let the handshake fail with a proper alert.
      */
     public @Nullable ServerCertificate find(ClientHello hello) {
         String name = hello.serverName();

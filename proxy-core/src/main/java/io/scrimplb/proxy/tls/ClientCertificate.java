@@ -69,9 +69,8 @@ public final class ClientCertificate {
     }
 
     /**
-     * Returns whether this client certificate applies to a request for {@code host}. If the client sent a server name
-     * in the TLS handshake, the certificate applies only to that host, even if the connection is reused for others. If
-     * the client sent no name, it applies to any host.
+     * Returns whether this client certificate applies to {@code host}. A server name in the TLS handshake (SNI) limits
+     * the certificate to that one host.
      */
     public boolean isFor(String host) {
         return serverName == null || serverName.equalsIgnoreCase(host);

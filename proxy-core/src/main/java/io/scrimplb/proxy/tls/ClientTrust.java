@@ -64,9 +64,8 @@ public final class ClientTrust {
     }
 
     /**
-     * Returns whether a certificate is a CA certificate. X.509 version 1 has no CA flag, so the JDK lets any trusted
-     * version 1 certificate act as a CA. This method is stricter, and accepts one only if it is self-issued, as a root
-     * CA's is.
+     * Returns whether a certificate belongs to a CA. X.509 version 1 has no CA flag. Unlike the JDK, we treat such a
+     * certificate as a CA only if it is self-issued.
      */
     private static boolean isAuthority(X509Certificate one) {
         return one.getBasicConstraints() >= 0

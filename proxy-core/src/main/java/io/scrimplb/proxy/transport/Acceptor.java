@@ -22,8 +22,8 @@ final class Acceptor extends ChannelInboundHandlerAdapter {
     private static final Logger log = LoggerFactory.getLogger(Acceptor.class);
 
     /**
-     * How long a listening socket that is about to be closed must go without a new connection. Until then, the acceptor
-     * keeps accepting, because closing the socket would reset any connections still queued in the kernel.
+     * Before closing a listening socket, we keep accepting until no connection has arrived for 1 ms. Closing resets any
+     * connections still queued in the kernel.
      */
     private static final long QUIET_MILLIS = 1;
 
@@ -37,9 +37,8 @@ final class Acceptor extends ChannelInboundHandlerAdapter {
     private static final long FAILURE_PAUSE_MILLIS = 1_000;
 
     /**
-     * If more than this time passes between two rounds of accepting connections, the event loop is assumed to be busy.
-     * It then accepts a batch of connections per round, so that new clients do not pile up. Otherwise it accepts one
-     * per round, which saves the system call that checks for more.
+     * We normally accept one connection at a time, which saves a system call. If more than 5 ms pass between accepts,
+     * the event loop may be busy. We then accept in batches to keep up.
      */
     private static final long SHORT_TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
@@ -61,9 +60,9 @@ final class Acceptor extends ChannelInboundHandlerAdapter {
     /**
      * Creates the acceptor for one listening socket.
      *
-     * @param slackDivisor with a value of n, this event loop keeps new connections until it has about 1/n more than
-     *     another loop, and then passes them on. The special value 0 spreads connections evenly
-     * @param connections creates the first handler of a new connection; its argument is the connection's loop
+     * @param slackDivisor the tolerated imbalance between event loops. For example, 4 lets this loop keep about 25%
+     *     more connections than another. Pass 0 for an even spread
+     * @param connections creates the first handler for a new connection on the given loop
      */
     Acceptor(Loop own, List<Loop> loops, int slackDivisor, Function<Loop, ChannelHandler> connections) {
         this.own = own;

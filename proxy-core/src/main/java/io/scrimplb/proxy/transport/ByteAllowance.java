@@ -39,9 +39,8 @@ public final class ByteAllowance {
     public boolean take(int bytes) {
         long left = limitBytes - root.used.get() - bytes;
         ByteAllowance group = parent;
-        // To leave room for others, refuse if this queue, or its group as a whole, already uses more than would remain
-        // free. Busy queues could thus use up their group's share and lock out its other queues. To prevent that, count
-        // only 3/4 of the group's usage if this queue is empty.
+        // For fairness, no queue or group of queues may hold more memory than it leaves free. An empty queue gets some
+        // leeway, so that busy queues in the same group cannot starve it.
         long ofGroup = group == null || group == root ? 0 : group.used.get();
         if (used.get() > left || (used.get() == 0 ? ofGroup / 4 * 3 : ofGroup) > left) {
             return false;

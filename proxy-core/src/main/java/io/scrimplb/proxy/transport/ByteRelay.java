@@ -49,10 +49,7 @@ public final class ByteRelay implements Sweepable {
         /** Called periodically while the relay is open. */
         default void lasts(long nowNanos) {}
 
-        /**
-         * If this session came through a trusted proxy, returns whether the original client's address matches {@code
-         * clients}. Otherwise returns false.
-         */
+        /** Returns whether a trusted proxy opened this session on behalf of one of the given clients. */
         default boolean isForwardedFor(Predicate<InetAddress> clients) {
             return false;
         }
@@ -151,8 +148,8 @@ public final class ByteRelay implements Sweepable {
             borrower.borrowFor(ClientAddresses.clientKey(client));
         }
         if (events == Events.UNCOUNTED) {
-            // This connection comes from another load balancer and carries traffic on behalf of its clients. That load
-            // balancer limits each of them, so do not apply our per-client memory limit to its address.
+            // This connection comes from another load balancer, which carries many clients' traffic and already applies
+            // the per-client limits.
             ClientAddresses.markShared(client);
         }
         loop.addToSweep(this);
@@ -215,10 +212,8 @@ public final class ByteRelay implements Sweepable {
             events.lasts(nowNanos);
             clientSide.sweep();
             endpointSide.sweep();
-            // Once a peer has half-closed, the kernel no longer reports its resets, so it could vanish unnoticed.
-            // Half-closed relays therefore get a shorter idle timeout. The exception is when our client is a load
-            // balancer whose side is still open: it enforces its own timeouts, and may be waiting for a user to resume
-            // a download.
+            // A half-closed connection gets a shorter idle timeout, because the peer could vanish unnoticed. This is
+            // unnecessary while a load balancer in front of us can still time out and close the connection.
             boolean supervised = idleNanos == Long.MAX_VALUE && clientSide.isInputOpen();
             long allowed = openInputs < 2 && !supervised ? Math.min(idleNanos, HALF_CLOSED_NANOS) : idleNanos;
             if (watch.still(0, nowNanos) > allowed) {

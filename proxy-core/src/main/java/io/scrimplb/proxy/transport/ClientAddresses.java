@@ -8,13 +8,12 @@ import java.net.InetSocketAddress;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The addresses of a client connection. They come from the PROXY header if there is one, and otherwise from the socket.
+ * The addresses of a client connection, taken from the PROXY header or else from the socket.
  *
- * @param client the client's address, or null if the connection was reset before the address could be read
+ * @param client the client's address; null if the connection was reset too early
  * @param local the address that the client connected to; may also be null
- * @param anonymous true if the connection comes from another proxy that did not identify its client. {@code client} is
- *     then that proxy's address. Even if the address is trusted, the request headers must not be, since the unknown
- *     client may have written them
+ * @param anonymous true if {@code client} is really a proxy acting for an unidentified client. Never trust the request
+ *     headers in this case, even from a trusted proxy
  */
 public record ClientAddresses(
         @Nullable InetSocketAddress client, @Nullable InetSocketAddress local, boolean anonymous) {
@@ -137,9 +136,8 @@ public record ClientAddresses(
     }
 
     /**
-     * Returns whether many clients might be hidden behind this channel's remote address. This is true for channels
-     * {@linkplain #isShared marked as shared}. It is also true if the address is private or this machine's own, because
-     * relays such as Docker's userland proxy make all clients appear to come from such an address.
+     * Returns whether many clients might share this channel's remote address. Unlike {@link #isShared}, this also
+     * covers private and local addresses, which may belong to a relay such as Docker's userland proxy.
      */
     public static boolean mayBeShared(Channel channel) {
         return isShared(channel) || of(channel).isNearby();

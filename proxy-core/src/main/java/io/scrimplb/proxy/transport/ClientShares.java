@@ -112,9 +112,8 @@ public final class ClientShares {
             if (all.ceilingBytes() > MemoryBudget.CLIENT_CEILING_BYTES) {
                 budget.refused().add(client, nowNanos);
             }
-            // Use the shared list of clients that recently exceeded the hard limit, rather than the usage just
-            // measured. Another event loop may already have closed some of the client's connections, which would hide
-            // the excess from this loop.
+            // Check whether any event loop has recently seen this client exceed the hard memory limit. Our own
+            // measurement can miss this, because another loop may already have closed some of the client's connections.
             boolean overCeiling = budget.refused().contains(client);
             claims.sort(Comparator.comparingLong(claim -> claim.usage().blockedBytes(overCeiling)));
             long bytes = here.countedBytes(overCeiling);

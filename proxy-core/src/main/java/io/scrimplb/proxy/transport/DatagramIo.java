@@ -87,9 +87,8 @@ public final class DatagramIo {
     }
 
     /**
-     * Sends an empty datagram to the peer of {@code connected}. The JDK cannot do this on a connected socket, so a
-     * temporary, unconnected socket sends it. That socket binds to the same local address and port, so the peer's
-     * replies reach {@code connected}.
+     * Sends an empty datagram to the socket's peer. The JDK cannot do this on a connected socket, so we use a temporary
+     * socket with the same address and port.
      */
     private static void sendEmpty(java.nio.channels.DatagramChannel connected) throws IOException {
         connected.setOption(StandardSocketOptions.SO_REUSEADDR, true);

@@ -72,9 +72,8 @@ public final class DatagramLink extends ChannelInboundHandlerAdapter {
     /**
      * Attaches this link to the socket or tunnel stream that will carry its datagrams.
      *
-     * @param links a shared index of links, keyed by the address of the UDP socket that sends to the endpoint. This
-     *     link keeps itself in the index while that socket is open, unless the socket is on another host at the far end
-     *     of a tunnel
+     * @param links a shared index for finding links by their local socket address. This link keeps its own entry up to
+     *     date
      */
     void use(Channel carrying, Map<InetSocketAddress, DatagramLink> links) {
         channel = carrying;

@@ -26,11 +26,10 @@ public interface DatagramService {
 
     /**
      * Imports the port's state from the previous process, and takes ownership of its file descriptors. Called before
-     * reading starts. Also called when this process resumes reading after it has failed to hand the port over to a
-     * successor.
+     * reading starts, and again after a failed handover.
      *
-     * @param before the result of {@link #handOver} in the previous process, or {@link DatagramState#NONE} if that
-     *     process died or this process is only resuming
+     * @param before the result of the previous process's {@link #handOver}, or {@link DatagramState#NONE} if there is
+     *     nothing to import
      */
     void takeOver(DatagramState before);
 

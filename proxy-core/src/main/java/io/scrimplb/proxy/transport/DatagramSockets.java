@@ -33,15 +33,11 @@ import org.slf4j.LoggerFactory;
 /**
  * The sockets of one UDP port. The threading rules of {@link BoundPort} apply unless a method says otherwise.
  *
- * <p>A reply must come from the address to which the request was sent, but Netty cannot set the source address on a
- * wildcard socket. Each local address therefore gets its own sockets, one per event loop of the {@link
- * DatagramService}.
+ * <p>Each local address has its own sockets, because Netty cannot otherwise give replies the right source address. An
+ * extra wildcard socket discovers new addresses, such as a virtual IP.
  *
- * <p>An extra wildcard socket catches datagrams for addresses that are added later, such as a virtual IP. Such an
- * address then gets its own sockets too.
- *
- * <p>The sockets share the port through SO_REUSEPORT. On the first socket, that option is enabled only after binding,
- * so that the bind fails if another program is using the port.
+ * <p>The sockets share the port through SO_REUSEPORT. The first bind omits this option, to detect other programs using
+ * the port.
  */
 public final class DatagramSockets implements BoundPort {
     /**
@@ -51,9 +47,8 @@ public final class DatagramSockets implements BoundPort {
     static final int MAX_ADDRESSES = 64;
 
     /**
-     * Maximum number of loopback addresses that get their own sockets. Sockets are opened for a local address when a
-     * datagram first arrives for it. Without this limit, a local user could therefore exhaust {@code MAX_ADDRESSES} by
-     * sending to 127.0.0.2, 127.0.0.3 and so on.
+     * Maximum number of loopback addresses with their own sockets. This stops a local user from exhausting {@code
+     * MAX_ADDRESSES} by sending to 127.0.0.2, 127.0.0.3 and so on.
      */
     static final int MAX_LOOPBACK_ADDRESSES = 16;
 
@@ -366,8 +361,8 @@ public final class DatagramSockets implements BoundPort {
         @Override
         public void handlerAdded(ChannelHandlerContext ctx) {
             if (ctx.channel().config() instanceof EpollDatagramChannelConfig epoll) {
-                // Make Netty report each datagram's destination address (IPv4 only). This does not work if Netty reads
-                // datagrams in batches. A maximum payload size of 0 is Netty's way of turning batching off.
+                // Make Netty report which local address each datagram was sent to (IPv4 only). This does not work with
+                // batched reads, so turn those off by setting the payload size to 0.
                 epoll.setIpRecvOrigDestAddr(true).setMaxDatagramPayloadSize(0);
             }
         }

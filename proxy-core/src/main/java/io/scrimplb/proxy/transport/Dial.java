@@ -10,9 +10,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param timeout the connect timeout
  * @param header the PROXY header to send first, or null
- * @param local the local Unix socket or directory of static files that the endpoint stands for, or null. It is passed
- *     explicitly for security: if it were looked up by address, another application could gain access to it by
- *     announcing the same address
+ * @param local the Unix socket or directory that serves the endpoint, or null. Looking this up by address is unsafe,
+ *     because another application could announce the same address
  */
 @SuppressWarnings("ArrayRecordComponent") // Never compared.
 public record Dial(

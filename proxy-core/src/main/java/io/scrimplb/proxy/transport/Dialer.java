@@ -153,9 +153,8 @@ public final class Dialer implements LocalEndpoint.Finder {
      * Starts connecting to an endpoint.
      *
      * @param handler the handler of the new channel
-     * @param failed called on the loop with the cause if connecting fails
-     * @return the future of the connection attempt, or null if the endpoint is a Unix socket. Null does not mean
-     *     failure: a {@code ChannelFuture} needs a channel, and a Unix socket gets one only once it is connected
+     * @param failed called on the loop if connecting fails
+     * @return the pending connection attempt. Always null for a Unix socket, which has no channel until it is connected
      */
     public @Nullable ChannelFuture connect(Loop loop, Dial dial, ChannelHandler handler, Consumer<Throwable> failed) {
         byte[] header = dial.header();
@@ -275,9 +274,8 @@ public final class Dialer implements LocalEndpoint.Finder {
     }
 
     /**
-     * Returns whether UDP traffic to an endpoint must be refused because its address is that of an admin server. The
-     * check can be expensive, so the result is cached. A stale result may let some datagrams through, which is harmless
-     * because admin servers listen only on TCP.
+     * Returns whether UDP traffic to this endpoint is forbidden because the address belongs to an admin server. Caching
+     * the result is safe: admin servers use only TCP, so a datagram sent by mistake cannot reach them.
      */
     private boolean refusesFlows(InetSocketAddress endpoint, long nowNanos) {
         if (nowNanos - verdictsNanos >= VERDICT_NANOS) {
@@ -446,8 +444,8 @@ public final class Dialer implements LocalEndpoint.Finder {
         }
 
         /**
-         * Writes the PROXY header now if the channel is already connected. The header must precede the TLS handshake,
-         * and on a connected channel a TLS handler starts the handshake as soon as it is added.
+         * If the channel is already connected, writes the PROXY header now, before a TLS handler can start its
+         * handshake.
          */
         @Override
         public void handlerAdded(ChannelHandlerContext ctx) {

@@ -29,15 +29,15 @@ final class DirectTls {
     private ByteBuf records = Unpooled.EMPTY_BUFFER;
 
     /**
-     * Sends as much as possible of two consecutive pieces of data, and advances their reader indexes accordingly.
+     * Encrypts and sends as much as possible of {@code first} and then {@code second}, advancing their reader indexes.
      * Nothing is sent during the handshake or while the channel has queued output.
      *
-     * @return true if everything was sent. Otherwise, the caller must write the remaining data to the channel and flush
-     *     it, even if no data remains
+     * @return true if everything was sent. Otherwise, the caller must write any remaining data to the channel and
+     *     always flush, because encrypted data may be queued there
      */
     boolean send(EpollSocketChannel channel, ByteBuf first, ByteBuf second) {
         ChannelHandlerContext context = channel.pipeline().context(SslHandler.class);
-        // The buffer is in use if this call comes from a handler that was run by queueUnsent().
+        // Guard against reentrant calls. queueUnsent() can trigger another send() while "records" still holds data.
         if (context == null || records.isReadable() || !DirectSocket.canWrite(channel)) {
             return false;
         }
@@ -58,7 +58,8 @@ final class DirectTls {
             queueUnsent(context);
             return sent;
         } catch (SSLException | OutOfMemoryError e) {
-            // Some records are lost, so the peer could not decrypt any later ones.
+            // We may have encrypted data without sending it. TLS cannot continue after such a gap, so reset the
+            // connection.
             context.fireExceptionCaught(e);
             LingeringClose.reset(channel);
             return false;
@@ -67,7 +68,10 @@ final class DirectTls {
         }
     }
 
-    /** Returns false if the buffer is full, or if the engine needs the attention of the TLS handler. */
+    /**
+     * Encrypts {@code data} into our buffer. Returns false if Netty's TLS handler must take over, for example because
+     * the buffer is full.
+     */
     private boolean encrypt(SSLEngine engine, ByteBuf data) throws SSLException {
         while (data.isReadable()) {
             if (records.writableBytes() < RECORD_SPACE_BYTES || data.nioBufferCount() != 1) {
@@ -87,8 +91,10 @@ final class DirectTls {
     }
 
     /**
-     * Queues the bytes that the socket did not accept, bypassing the TLS handler. They are queued in small pieces,
-     * because a slow peer frees memory and counts as making progress only when it has received a whole piece.
+     * Queues the encrypted bytes that did not fit into the socket.
+     *
+     * <p>Progress is only noticed when a whole buffer has been sent. We therefore use small buffers, so that a slow
+     * client does not look stalled.
      */
     private void queueUnsent(ChannelHandlerContext tls) {
         while (records.isReadable()) {

@@ -11,22 +11,17 @@ import java.util.PriorityQueue;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Selects the connections to close when an event loop is short of memory. Each step picks a client, and then one of its
- * connections.
- *
- * <p>To pick the client, take the first of these groups that is not empty, and choose its largest memory user:
+ * Selects the connections to close when an event loop is short of memory. Clients are chosen in this order:
  *
  * <ol>
- * <li>Clients that hold more than a quarter of the used memory.
- * <li>Clients that have idle or stalled connections and use at least half as much memory as the average client. This
- * catches an attacker who stays out of the first group by using many addresses.
- * <li>All other clients.
+ * <li>Any client that holds over a quarter of the used memory.
+ * <li>Clients that hold significant memory and have idle or stalled connections.
+ * <li>The remaining clients, starting with the one that holds the most memory.
  * </ol>
  *
- * <p>Among that client's connections, idle and stalled ones are closed first. Beyond that, connections are ranked by
- * memory use multiplied by time without progress, highest first.
+ * <p>A client's active connections are closed last. Based on "longest queue drop" (Suter et al. 1998).
  *
- * <p>Based on "longest queue drop" (Suter et al. 1998). Times are {@link System#nanoTime()} values. Not thread-safe.
+ * <p>Times are {@link System#nanoTime()} values. Not thread-safe.
  */
 final class EvictionOrder {
     /**
@@ -41,9 +36,8 @@ final class EvictionOrder {
     private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /**
-     * Time without progress after which a request counts as stalled. Stalled requests are among the first to be aborted
-     * when memory is short. The time is long because a healthy download can look stalled: the proxy cannot write more
-     * until a slow client has read enough of what the kernel has already buffered.
+     * After ten seconds without progress, a request is among the first to be aborted when memory is short. The time is
+     * generous because kernel buffering can hide a slow client's progress.
      */
     private static final long STALLED_NANOS = TimeUnit.SECONDS.toNanos(10);
 
@@ -119,10 +113,8 @@ final class EvictionOrder {
     }
 
     /**
-     * Chooses the connection whose client is named in the low-memory warning. {@code victim} itself may be an idle
-     * connection from a load balancer, which has no client to name. This method therefore looks at all connections
-     * whose memory is charged to the same client or site, and returns the busy one that uses the most. If none is busy,
-     * it returns {@code victim}.
+     * Returns the connection to blame in the low-memory warning: the largest busy one from the same source as {@code
+     * victim}. We prefer a busy connection because, behind a proxy, only a request reveals the real client's address.
      */
     Sweepable largestOfSameOwner(Sweepable victim) {
         Object owner = ClientAddresses.memoryOwner(victim.clientChannel());
@@ -149,10 +141,7 @@ final class EvictionOrder {
         long mark;
         long progressNanos;
 
-        /**
-         * When the connection's buffers were last seen empty. The time for which buffered data has been stuck is
-         * measured from this point at the earliest, so that preceding idle time is not counted.
-         */
+        /** When the connection's buffers were last seen empty. This keeps idle time from being counted as a stall. */
         long emptyNanos;
 
         long bytes;

@@ -25,8 +25,8 @@ public enum HostSilence {
     private static final int PROBE_SECONDS = 1;
 
     /**
-     * The number of unanswered keepalive probes after which the kernel would close the connection. The proxy counts
-     * unanswered probes and decides for itself when to give up, so this is set to the highest value that Linux allows.
+     * The kernel's limit on unanswered keepalive probes. We use the Linux maximum, because the proxy makes its own
+     * decision to close the connection.
      */
     private static final int MAX_PROBES = 127;
 
@@ -44,8 +44,8 @@ public enum HostSilence {
     private static final int ANSWER_MILLIS = 500;
 
     /**
-     * While a client is not reading its download, the kernel sends it TCP probes, up to 2 minutes apart. The client is
-     * considered disconnected once this many have gone unanswered.
+     * A client with a paused download is considered gone after three unanswered TCP probes. The kernel sends these
+     * probes up to 2 minutes apart.
      */
     private static final int LOST_CLIENT_PROBES = 3;
 
@@ -73,11 +73,10 @@ public enum HostSilence {
     }
 
     /**
-     * Returns whether a client has become unreachable during a paused download. Always returns false for QUIC, which
-     * detects this with its own idle timeout. Must be called on the connection's event loop.
+     * Returns whether a client has become unreachable during a paused download. Always false for QUIC, which has its
+     * own idle timeout. Call this on the connection's event loop.
      *
-     * <p>The first call enables TCP keepalive. A download that is paused by HTTP/2 flow control sends no packets, so
-     * the kernel would otherwise never notice that the client is gone.
+     * <p>A paused HTTP/2 download sends no packets, so this method enables TCP keepalive to probe the client.
      */
     public static boolean isPausedClientGone(Channel connection) {
         TcpKeepAlive.USUAL.enable(connection);

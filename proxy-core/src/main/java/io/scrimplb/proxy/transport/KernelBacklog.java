@@ -25,17 +25,15 @@ final class KernelBacklog {
     private static final long STUCK_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     /**
-     * A socket is "stalled" if it has not transferred a quarter of its queued data within this time, which is one
-     * interval of the event loop's periodic check. This is a quicker test than {@code STUCK_NANOS}, and is used for the
-     * client's hard memory limit.
+     * A socket is "stalled" if it needs longer than this to transfer a quarter of its queued data. Data in stalled
+     * sockets can count toward the client's hard memory limit.
      */
     private static final long STALLED_NANOS = TimeUnit.MILLISECONDS.toNanos(Loop.SWEEP_MILLIS);
 
     private static final int MOVED_PART = 4;
 
     /**
-     * Measuring a socket's kernel queues costs system calls. If a connection's queues were empty last time, they are
-     * not measured again until the connection has transferred this many more bytes.
+     * To save system calls, a connection with empty kernel queues is not measured again for the next 8 KiB of traffic.
      */
     private static final int UNMEASURED_BYTES = 8 * 1024;
 
@@ -49,12 +47,8 @@ final class KernelBacklog {
     static final int APPLICATION_BYTES = 600 * 1024;
 
     /**
-     * Estimated number of bytes that pile up in an application's send buffer when a client stops reading a fast
-     * download. The value was measured with {@code ss -m}. It exceeds {@code APPLICATION_BYTES} because fast downloads
-     * get a wider {@link ReceiveWindow}.
-     *
-     * <p>If data is still queued in the socket to the client, a slow network may have caused the stall. The client is
-     * then charged only the lower estimate.
+     * When a client stops reading a fast download, about 1.4 MB pile up in the application's send buffer. This estimate
+     * was measured with {@code ss -m}.
      */
     private static final int WIDE_APPLICATION_BYTES = 1400 * 1024;
 
@@ -65,17 +59,16 @@ final class KernelBacklog {
     static final int FULL_QUEUE_BYTES = 32 * 1024;
 
     /**
-     * A client counts as having stopped reading if, in this time, it reads fewer than {@link #READING_BYTES} bytes for
-     * each pending response. The time is long enough to ride out a brief mobile network outage.
+     * A client counts as stopped if it reads less than 2 KiB per pending response in five seconds. This allows for a
+     * brief mobile network outage.
      */
     private static final long STOPPED_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     private static final int READING_BYTES = 2 * 1024;
 
     /**
-     * A client normally counts as having stopped reading only after a stall of {@code STOPPED_NANOS}. If it has read
-     * fewer than this many bytes in total, it counts as stopped at once, because it has probably never opened its
-     * flow-control window.
+     * We normally wait five seconds before deciding that a client has stopped reading. A client that has not even read
+     * its first kilobyte gets no such grace period.
      */
     private static final int FIRST_BYTES = 1024;
 
@@ -102,9 +95,8 @@ final class KernelBacklog {
     private long stuckBytes;
 
     /**
-     * The part of {@link #stuckBytes} that is upload data which this process itself is slow to consume, for example
-     * because of a slow disk. The client is not at fault, so these bytes count against the process's overall memory
-     * budget but not against the client's limit.
+     * The part of {@link #stuckBytes} caused by our own slow handling of an upload, for example on a slow disk. These
+     * bytes count against the process's memory budget, but not against the client's limit.
      */
     private long localUploadBytes;
 
@@ -120,8 +112,8 @@ final class KernelBacklog {
     private boolean stopped;
 
     /**
-     * The total number of bytes that the connection had transferred at the previous periodic check, or -1 if the client
-     * had nothing to read then. The next check compares against it to see whether the client is still reading.
+     * The connection's byte count at the previous check, used to tell whether the client is still reading. The value is
+     * -1 if there was nothing to read.
      */
     private long transferredBytes = -1;
 
@@ -151,10 +143,7 @@ final class KernelBacklog {
         return backlog;
     }
 
-    /**
-     * Makes the next periodic check measure this connection's sockets. It would otherwise skip them if they were last
-     * seen empty and little data has been transferred since.
-     */
+    /** Forces the next periodic check to measure this connection's sockets, even if they were recently empty. */
     static void measureSoon(Channel client, long nowNanos) {
         create(client, nowNanos).queued = true;
     }
@@ -218,12 +207,8 @@ final class KernelBacklog {
     }
 
     /**
-     * Exempts this connection from the hard memory limit while the client keeps reading, so that a slow link is not
-     * penalized.
-     *
-     * <p>Each periodic check that sees progress grants an exemption for one interval. If several responses are pending,
-     * and more data is therefore buffered, it grants two. The surplus accumulates up to a limit, and carries the client
-     * through a brief network outage.
+     * Checks whether the client is still reading. If so, the hard memory limit does not apply, so that users on slow
+     * links are not disconnected.
      */
     private void observeReading(Channel client, long mark) {
         boolean measurable = KernelSocket.isAvailable(client);
@@ -232,9 +217,8 @@ final class KernelBacklog {
             excusedSweeps = 0;
             return;
         }
-        // To detect whether the client is reading, use the kernel's count of transferred bytes if available. The
-        // fallback, "mark", advances only when the proxy writes to the socket, which on a slow link may be seconds
-        // apart.
+        // Prefer the kernel's byte count to tell whether the client is reading. Our own count ("mark") can stand still
+        // for seconds on a slow link.
         long transferred = measurable ? KernelSocket.transferredBytes(client) : mark;
         excusedSweeps = Math.max(0, excusedSweeps - 1);
         if (transferredBytes >= 0 && transferred - transferredBytes >= READ_PER_SWEEP_BYTES) {
@@ -248,12 +232,11 @@ final class KernelBacklog {
     }
 
     /**
-     * Measures the data queued on one endpoint connection and adds it to this backlog.
+     * Counts the bytes that are waiting in the kernel's buffers for one upstream connection.
      *
-     * @param connectionStalls whether the client connection is stalled. If the endpoint connection cannot be measured,
-     *     it is assumed to be in the same state
-     * @param lineIsFree true if no data is queued in the socket to the client. A stall then cannot be due to a slow
-     *     network, which would leave data waiting there
+     * @param connectionStalls whether the client connection is stalled; used as a guess when the upstream socket cannot
+     *     be inspected
+     * @param lineIsFree whether the client connection's send queue is empty
      */
     private void addEndpoint(Channel endpoint, boolean connectionStalls, boolean lineIsFree, long nowNanos) {
         KernelSocket.Queues queues = KernelSocket.queues(endpoint);
@@ -276,8 +259,8 @@ final class KernelBacklog {
     }
 
     /**
-     * Returns whether a socket is stalled, meaning that its queued data has hardly moved for {@code STALLED_NANOS}. If
-     * that has lasted for {@code STUCK_NANOS}, also adds the data to {@code stuckBytes}.
+     * Returns whether a socket's queued data has stalled. After a two-second stall, the data is also added to {@code
+     * stuckBytes}.
      */
     private boolean add(Channel socket, KernelSocket.Queues queues, long nowNanos) {
         KernelSocket.limitReceiveBuffer(socket, queues);
@@ -319,10 +302,8 @@ final class KernelBacklog {
     }
 
     /**
-     * Returns how many bytes in kernel buffers count against the client's normal (as opposed to hard) memory limit.
-     * These are the bytes stuck in the proxy's sockets, minus {@link #localUploadBytes}, for which the client is not to
-     * blame. If the client has stopped reading, responses also pile up in the applications' send buffers, so an
-     * estimate of those is added.
+     * Returns how many bytes of kernel socket buffers this client ties up, for example by not reading a download. The
+     * result counts towards the client's soft memory limit.
      */
     long shareBytes() {
         return stuckBytes - localUploadBytes + (stopped ? applicationBytes : 0);
@@ -337,10 +318,8 @@ final class KernelBacklog {
     }
 
     /**
-     * Returns the number of bytes that count against the client's hard memory limit. This is 0 while the client keeps
-     * reading, so that a slow link is not penalized. Otherwise it is the data buffered for the client's stalled
-     * responses, including an estimate for the applications' send buffers. Uploads never count, because a stalled
-     * upload is not the client's fault.
+     * Returns how many response bytes are stuck in buffers because the client has stopped reading, or 0 if it still
+     * reads. The result counts towards the client's hard memory limit.
      */
     long ceilingBytes() {
         return excusedSweeps > 0 ? 0 : stalledBytes;

@@ -23,8 +23,8 @@ public final class KernelPipes {
     private static final int MOST = 512;
 
     /**
-     * One pipe is allowed for every this many file descriptors that the process may open. Each pipe uses two, which
-     * leaves the rest for connections and files.
+     * One pipe is allowed per 16 file descriptors. A pipe uses two, so pipes take at most an eighth of the process's
+     * limit.
      */
     private static final int DESCRIPTORS_A_PIPE = 16;
 

@@ -26,15 +26,14 @@ public final class KernelSocket {
     private static final int MAX_UNSENT_BYTES = 64 * 1024;
 
     /**
-     * The limit on unsent data in a socket's kernel buffer for clients that connect while memory is low. It is smaller
-     * than the usual {@code MAX_UNSENT_BYTES}, so sending a response takes less memory but more system calls.
+     * A smaller limit on unsent data, for clients that connect while memory is low. It saves memory at the cost of more
+     * system calls.
      */
     private static final int SCARCE_UNSENT_BYTES = 4 * 1024;
 
     /**
-     * The maximum TCP segment size for loopback connections. Linux gives a socket with larger segments a larger send
-     * buffer. With the default of 64 KB, a response that nobody reads can occupy 4 MB; with this value, 0.6 MB. The
-     * smaller segments do not reduce throughput, because the kernel processes them in batches.
+     * The maximum TCP segment size on loopback. Smaller segments make Linux use smaller send buffers, at no cost in
+     * throughput. An unread response then takes 0.6 MB instead of 4 MB.
      */
     private static final int LOOPBACK_SEGMENT_BYTES = 7_000;
 

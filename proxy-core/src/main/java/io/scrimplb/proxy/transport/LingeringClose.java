@@ -13,14 +13,10 @@ import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Closes a connection after its last response has been written.
+ * Closes a connection without losing its last response.
  *
- * <p>Closing while the client is still sending would cause a TCP reset, which can destroy the response (RFC 9112, 9.6).
- * If the client may still be sending, this handler therefore first shuts down the output and discards input for a
- * while.
- *
- * <p>The handler also waits until the kernel's send buffer is empty. Unsent data would continue to occupy memory after
- * the close, when {@link MemoryBudget} can no longer count it.
+ * <p>Unread input causes a TCP reset, so we first half-close and discard input for a while (RFC 9112, 9.6). We also
+ * wait for the kernel's send buffer to empty, because {@link MemoryBudget} cannot track closed sockets.
  */
 public final class LingeringClose extends SweepableHandler {
     /** How long to wait for more data from the client once our output is shut down. */
@@ -48,14 +44,11 @@ public final class LingeringClose extends SweepableHandler {
     }
 
     /**
-     * Sends a channel's remaining output and then closes it. The caller must already have removed the protocol handler.
-     * Must run on the event loop.
+     * Flushes and closes a channel. Call this on the event loop, after removing the protocol handler.
      *
-     * @param lingers true if the client may still be sending, in which case its input is discarded for a while before
-     *     closing
-     * @param stallNanos how long the client may go without reading before the output is given up
-     * @param mayPause can extend {@code stallNanos}: it is given the nanoseconds waited so far, and returns true to
-     *     keep waiting. Null for no extension
+     * @param lingers true to discard input for a while, because the client may still be sending
+     * @param stallNanos the timeout for a client that stops reading
+     * @param mayPause given the nanoseconds waited, returns true to extend the timeout; may be null
      */
     public static void of(
             Loop loop, Channel channel, boolean lingers, long stallNanos, @Nullable LongPredicate mayPause) {
@@ -120,10 +113,8 @@ public final class LingeringClose extends SweepableHandler {
      * <p>Buffers hold up to 64 KiB, so a very slow reader can also appear stalled.
      */
     public static long pendingMark(Channel channel) {
-        // Once a buffer has been sent, a different object is at the head of the queue, so use that object's identity.
-        // Netty recycles buffers, so two calls may see the same object despite progress, but this rarely happens twice
-        // in a row. The queue size would not work: a client that reads nothing can change it by sending PINGs, whose
-        // replies are queued.
+        // Detect progress by watching the buffer at the head of the write queue. Watching the queue's size is unsafe: a
+        // client that never reads can still change the size by sending PINGs.
         ChannelOutboundBuffer waiting = channel.unsafe().outboundBuffer();
         Object oldest = waiting == null ? null : waiting.current();
         return oldest == null ? -1 : System.identityHashCode(oldest);

@@ -4,11 +4,11 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Exempts a limited number of paused downloads from the client idle timeout. A download is paused when its client stops
- * reading. When resources become scarce, the exemptions end and the downloads are aborted.
+ * Lets a limited number of downloads, such as paused videos, outlast the client idle timeout. They are aborted when
+ * resources become scarce.
  *
- * <p>An exemption lasts only until the next sweep (periodic timeout check), so it need not be released when a download
- * ends. Each event loop has its own instance, which reads the other loops' latest counts to enforce a common limit.
+ * <p>A download must ask for permission again at every timeout check, so there is nothing to release when it ends. Each
+ * event loop has its own instance, but the limit is shared.
  */
 final class LongPauses {
     /**

@@ -22,16 +22,14 @@ public final class Loop {
     public static final long SWEEP_MILLIS = 250;
 
     /**
-     * If a timeout check starts more than this late, the process was probably paused, for example by garbage
-     * collection. Responses may have arrived during the pause, so the loop first polls its sockets again. The value is
-     * a third of the proxy's shortest timeout.
+     * If the event loop runs over 50 ms late, the process was probably paused, for example by garbage collection.
+     * Responses may have arrived meanwhile, so we read them before checking for timeouts.
      */
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     /**
-     * Before checking timeouts, the loop polls its sockets for responses that have already arrived, and polls again if
-     * that took suspiciously long. This limits the number of polls, so that a loop that is always slow still checks its
-     * timeouts.
+     * Maximum number of socket polls before a timeout check. This stops an overloaded loop from postponing the check
+     * forever.
      */
     private static final int MAX_POLLS = 4;
 
@@ -283,11 +281,10 @@ public final class Loop {
     }
 
     /**
-     * Checks timeouts after Netty has polled the sockets. If this thread was paused, responses may be waiting unread,
-     * and checking first would time them out wrongly. The check is scheduled with zero delay, because Netty polls
-     * before it runs a newly scheduled task.
+     * Lets Netty read from the sockets and then checks for timeouts. Otherwise, a request could time out although its
+     * response has already arrived.
      *
-     * @param polls the maximum number of polls. Another poll is needed if the thread is paused during this one
+     * @param polls the maximum number of rounds of reading. Another round follows only if the previous one was slow
      */
     private void sweepAfterPoll(int polls) {
         long before = System.nanoTime();

@@ -35,17 +35,14 @@ public final class MemoryBudget {
     public static final long CLIENT_SHARE_BYTES = 12L << 20;
 
     /**
-     * The per-client hard limit for stalled response data, including data in the applications' send buffers.
-     *
-     * <p>When a client exceeds it, the proxy immediately closes that client's connections until its usage is below
-     * {@code CLIENT_SHARE_BYTES}, the soft limit. The client is also blocked for a while; see {@link #isRefused}.
+     * The hard limit on one client's unread response data, including the applications' send buffers. A client over this
+     * limit immediately loses connections and is blocked for a while; see {@link #isRefused}.
      */
     public static final long CLIENT_CEILING_BYTES = 2 * CLIENT_SHARE_BYTES;
 
     /**
-     * A transfer pauses when the client cannot keep up, and its data then waits in memory. {@link #maxPausedBytes}
-     * limits that memory per client. The limit is never lower than this value, which is enough for 64 downloads over a
-     * slow link.
+     * Even on a small machine, one client's paused transfers may use 88 MiB of socket buffers. That is enough for 64
+     * downloads over a slow link. See {@link #maxPausedBytes}.
      */
     private static final long MIN_PAUSED_BYTES = 88L << 20;
 
@@ -56,8 +53,8 @@ public final class MemoryBudget {
     private static final int PAUSED_DIVISOR = 4;
 
     /**
-     * The factor by which the per-client memory limit for paused transfers is raised for an address that may stand for
-     * many clients, such as that of a proxy in front of this one.
+     * Many clients may share one IP address, for example behind another proxy. Such an address may use as much memory
+     * for paused transfers as four ordinary clients.
      */
     private static final int CLIENTS_OF_SHARED_PEER = 4;
 
@@ -104,9 +101,8 @@ public final class MemoryBudget {
     private volatile long shortageEndNanos = System.nanoTime();
 
     /**
-     * Creates a budget based on this JVM's memory limits. Data waiting in the proxy's buffers may use 5/8 of the direct
-     * memory, which leaves room for ongoing reads and writes and for buffer pools. The kernel's socket buffers are
-     * outside the JVM, and get a separate budget of {@code 1.5 * (heap + direct memory)}.
+     * Creates a budget from this JVM's memory limits. Some direct memory is left free for ongoing I/O and buffer pools.
+     * Kernel socket buffers live outside the JVM and get a separate budget.
      */
     public MemoryBudget(int loops) {
         this(
@@ -126,8 +122,8 @@ public final class MemoryBudget {
     }
 
     /**
-     * Returns the heap budget for connections and routes: two thirds of the heap that an idle process leaves free, but
-     * at least a quarter of the whole heap. The remainder is headroom for the garbage collector.
+     * Returns the heap budget for connections and routes, leaving room for the program itself and the garbage
+     * collector. For example, a 128 MiB heap yields 76 MiB.
      */
     public static long usableHeap(long maxHeapBytes) {
         return Math.max(maxHeapBytes / 4, (maxHeapBytes - IDLE_HEAP_BYTES) / 3 * 2);

@@ -20,28 +20,22 @@ import org.slf4j.LoggerFactory;
 /**
  * Keeps one event loop's connections within the {@link MemoryBudget}. Confined to that loop.
  *
- * <p>The ledger keeps a running total. Callers add their heap allocations with {@link #charge}, and buffers are added
- * automatically. The budget is checked before each new connection, read or HTTP/2 stream, which bounds how far a burst
- * can overshoot it.
+ * <p>Buffers are counted automatically, and callers report other allocations with {@link #charge}. The running total
+ * overestimates usage over time, so we regularly measure all connections. This is called an audit. If the measured
+ * usage is over budget, we close connections; see {@link EvictionOrder}.
  *
- * <p>Callers do not report freed memory, so the total drifts upwards. An <em>audit</em> corrects it by asking each
- * {@link Sweepable} for its actual usage. Audits run periodically, and whenever the total exceeds the budget. If the
- * corrected total is still too high, connections are closed; see {@link EvictionOrder}.
- *
- * <p>The kernel's socket buffers are measured periodically and checked against the {@linkplain ClientShares per-client
- * limits}. Between measurements, their size is estimated for each {@link PausedTransfer}.
+ * <p>For kernel socket buffers, see {@link ClientShares} and {@link PausedTransfer}.
  */
 public final class MemoryLedger {
     /**
-     * When an event loop closes connections to get back within its memory budget, it frees an extra 1/{@code STEPS} of
-     * the budget. Without this margin, the very next connection would exceed the budget again and trigger another
-     * expensive audit.
+     * When closing connections, we free an extra 1/16 of the budget. This keeps the next connection from triggering
+     * another expensive audit.
      */
     private static final int STEPS = 16;
 
     /**
-     * Normally, an event loop closes connections only if it is over its own share of the budget. If total usage exceeds
-     * the budget by more than 1/{@code OVERDRAFT_PART}, the other loops close connections too.
+     * Once the process is 1/8 over its memory budget, every event loop may close connections. Until then, only the
+     * loops that exceed their own share have to free memory.
      */
     private static final int OVERDRAFT_PART = 8;
 
@@ -93,10 +87,7 @@ public final class MemoryLedger {
      */
     private long maxAllocatedBytes;
 
-    /**
-     * A limited number of downloads may stay paused for longer than the idle timeout. This object counts those on this
-     * loop, and is null while there are none.
-     */
+    /** Counts this loop's downloads that are paused beyond the idle timeout. Null while there are none. */
     private volatile @Nullable LongPauses longPauses;
 
     private long sweeps;
@@ -138,9 +129,8 @@ public final class MemoryLedger {
     }
 
     /**
-     * Records that data was passed to a native library, which may buffer it without going through our allocator. Once
-     * enough such data has accumulated, the next budget check measures actual memory use again. This method itself
-     * never closes a connection.
+     * Counts bytes that a native library may be buffering outside our allocator. A large total triggers a memory audit
+     * later. This call never closes a connection.
      */
     public void passedToLibrary(int bytes) {
         passedBytes += bytes;
@@ -434,9 +424,8 @@ public final class MemoryLedger {
     }
 
     /**
-     * Enforces the memory budget after socket events. This handler sits at the head of every socket's pipeline. It
-     * passes each event on, and checks the budget when that call returns. The other handlers have then finished with
-     * the event, so any connection can be closed safely.
+     * Enforces the memory budget after all other handlers have processed a socket event. At that point, any connection
+     * can be closed safely.
      */
     @ChannelHandler.Sharable
     private final class Enforcer extends ChannelInboundHandlerAdapter {
@@ -452,9 +441,8 @@ public final class MemoryLedger {
         @Override
         public void channelActive(ChannelHandlerContext ctx) {
             ctx.fireChannelActive();
-            // Enforcing the budget may close connections, which is unsafe while a request is being processed. An
-            // outgoing connection can become active at such a moment, so enforce here only if this is an incoming
-            // connection.
+            // Check the memory budget only for new client connections. An upstream connection may open in the middle of
+            // request handling, when closing connections to free memory is unsafe.
             if (ctx.channel().parent() != null) {
                 enforce();
             }

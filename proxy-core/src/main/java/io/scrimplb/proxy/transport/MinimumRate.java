@@ -13,8 +13,8 @@ public final class MinimumRate {
     private static final double NANOS_PER_SECOND = 1e9;
 
     /**
-     * The client is charged for at most this much waiting time per check. A longer gap between checks means that the
-     * proxy itself was held up, which is not the client's fault.
+     * If the proxy itself freezes, every client seems slow. To avoid disconnecting them, the time between two checks
+     * counts as at most one second.
      */
     private static final long LONGEST_STEP_NANOS = 4 * TimeUnit.MILLISECONDS.toNanos(Loop.SWEEP_MILLIS);
 

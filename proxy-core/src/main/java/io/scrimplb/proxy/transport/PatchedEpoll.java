@@ -36,27 +36,25 @@ final class PatchedEpoll implements IoHandler {
     private static final Logger log = LoggerFactory.getLogger(PatchedEpoll.class);
 
     /**
-     * Once this many channels have been created in one event loop iteration, further reads wait for the next iteration.
-     * Output events are still handled, so that connects do not time out.
+     * After 256 new channels in one event loop iteration, further reads wait for the next iteration. Output events are
+     * still handled, so that connects do not time out.
      *
-     * <p>The limit bounds memory use. A single read from an HTTP/2 client can contain hundreds of requests, each of
-     * which may open a channel to an endpoint. Even if those channels are closed at once, their memory is not freed
-     * until the iteration ends.
+     * <p>This bounds memory use. One HTTP/2 read can open hundreds of endpoint channels, which stay in memory until the
+     * iteration ends.
      */
     static final int MAX_NEW_CHANNELS = 256;
 
     private final IoHandler epoll;
 
     /**
-     * The head of a linked list of new channels that are not in the epoll set yet. Adding them is put off until just
-     * before the next wait for events, so that one system call can both add a channel and set its event mask.
+     * A linked list of new channels that have not been added to epoll yet. We add them just before the next poll. By
+     * then we know which events they need, so one system call is enough.
      */
     private @Nullable Registration waiting;
 
     /**
-     * A counter that is incremented before and after each batch of epoll events, so that we can recognize a channel
-     * created during the current batch. Such a channel must ignore the batch's events, which were meant for a closed
-     * channel with the same file descriptor.
+     * Identifies the current batch of epoll events. During a batch, a new channel may reuse the file descriptor of one
+     * that has just closed. This number lets the new channel ignore events meant for the old one.
      */
     private long phase;
 
@@ -122,8 +120,8 @@ final class PatchedEpoll implements IoHandler {
     }
 
     /**
-     * Intercepts the calls between epoll and a channel. It poses as the channel towards epoll, and as the epoll
-     * registration towards the channel. Using one object for both saves memory.
+     * Sits between epoll and a channel, intercepting the calls in both directions. One object implements both
+     * interfaces to save memory.
      */
     private final class Registration implements IoRegistration, EpollIoHandle {
         private final EpollIoHandle channel;

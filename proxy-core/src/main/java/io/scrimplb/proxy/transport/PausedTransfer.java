@@ -6,17 +6,11 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Accounts for the data that piles up in socket buffers when we pause a transfer because the client is not keeping up.
- * If the client exceeds its {@linkplain MemoryBudget#maxPausedBytes limit}, the connection is closed after the current
- * event.
+ * When a client stops reading, the response piles up in socket buffers. This class estimates that memory and counts it
+ * toward the client's {@linkplain MemoryBudget#maxPausedBytes limit}. If the limit is exceeded, the connection is
+ * closed asynchronously.
  *
- * <p>The buffers are measured only four times a second, so an estimate is charged instead. A client is exempt if the
- * measurements show that it is still reading.
- *
- * <p>A transfer of known length is charged at once. One of unknown length is charged only when data really piles up,
- * since it may be an idle event stream that was paused because other streams filled its HTTP/2 connection.
- *
- * <p>Each exchange or relay has its own reusable instance, which runs on the event loop.
+ * <p>Each exchange or relay has its own reusable instance, confined to the event loop.
  */
 public final class PausedTransfer {
     /**
@@ -41,8 +35,8 @@ public final class PausedTransfer {
     private @Nullable Sweepable holder;
 
     /**
-     * The next scheduled check of whether data has piled up, or null. A transfer of unknown length is not charged
-     * against the client's memory limit until such a check finds that it has.
+     * The next scheduled check of how much unread data has piled up, or null. For a response of unknown length, we have
+     * to measure this amount because we cannot predict it.
      */
     private @Nullable Future<?> nextCheck;
 
@@ -123,10 +117,9 @@ public final class PausedTransfer {
     /**
      * Ends a paused transfer because the client has disconnected.
      *
-     * <p>If the client leaves more data unread than it has transferred on this connection, the unread bytes stay
-     * charged to it until the next memory measurement. Otherwise it could evade its {@linkplain
-     * MemoryBudget#CLIENT_CEILING_BYTES hard limit} by repeatedly filling the buffers and disconnecting before they are
-     * measured.
+     * <p>An attacker could evade the {@linkplain MemoryBudget#CLIENT_CEILING_BYTES per-client memory limit} by
+     * repeatedly filling our buffers and disconnecting. To prevent this, the unread data may keep counting toward the
+     * limit for a short while.
      */
     public void abandon() {
         long heldBytes = Math.min(bytes, KernelBacklog.APPLICATION_BYTES);

@@ -23,23 +23,18 @@ import org.slf4j.LoggerFactory;
  * starts small and follows the reader's speed, but unlike a fixed size, it can exceed {@code net.core.rmem_max}.
  */
 public final class ReceiveWindow extends ChannelInboundHandlerAdapter {
-    /**
-     * The receive buffer size to request at first. The kernel allocates twice the requested size. That is enough for
-     * the data that the TCP handshake normally allows the endpoint to send.
-     */
+    /** The initial receive buffer size. The kernel doubles this to 64 KiB, enough for the usual initial TCP window. */
     private static final int NARROW_BYTES = 32 * 1024;
 
     /**
-     * How many bytes of a download a client must read without stalling to prove that it is fast. The proxy then
-     * enlarges its receive buffer on the connection to the endpoint. This threshold is used if the round trip to the
-     * endpoint is short. It is high because a small buffer hardly slows such a connection.
+     * We enlarge the receive buffer for a nearby endpoint once the client has downloaded 512 KiB without stalling.
+     * There is no hurry, because a small buffer hardly limits throughput over short distances.
      */
     private static final int NEAR_PROOF_BYTES = 512 * 1024;
 
     /**
-     * How many bytes of a download a client must read without stalling to prove that it is fast. The proxy then
-     * enlarges its receive buffer on the connection to the endpoint. This threshold is used if the round trip to the
-     * endpoint is long. It is low because a small buffer severely slows such a connection.
+     * A small receive buffer makes downloads from a distant endpoint slow. We therefore enlarge the buffer early, after
+     * the client has read just 48 KiB without stalling.
      */
     private static final int DISTANT_PROOF_BYTES = 48 * 1024;
 
@@ -95,9 +90,8 @@ public final class ReceiveWindow extends ChannelInboundHandlerAdapter {
     }
 
     /**
-     * Returns whether the channel's receive buffer is still at its small initial size. If so, callers must not use
-     * splice(2). This handler counts the received bytes to decide when to enlarge the buffer, and spliced bytes would
-     * bypass it.
+     * Returns whether the channel still has a small receive buffer. If so, do not use splice(2). Spliced data bypasses
+     * this handler, which then never sees a reason to enlarge the buffer.
      */
     static boolean isNarrow(Channel channel) {
         ReceiveWindow window = of(channel);
@@ -105,9 +99,8 @@ public final class ReceiveWindow extends ChannelInboundHandlerAdapter {
     }
 
     /**
-     * Fixes the size of the proxy's receive buffer for a client that starts an upload, provided that the round-trip
-     * time is short. Left alone, the kernel would grow the buffer to many megabytes, and the upload would fill it
-     * whenever the application stopped reading. Only distant clients need such a large buffer to upload at full speed.
+     * Saves memory by capping the receive buffer when a nearby client starts an upload. The kernel can otherwise grow
+     * the buffer to many megabytes, which only distant clients need.
      */
     static void limitUpload(Channel client, int readBytes) {
         if (readBytes >= UPLOAD_READ_BYTES && !client.hasAttr(UPLOADS)) {
@@ -189,9 +182,8 @@ public final class ReceiveWindow extends ChannelInboundHandlerAdapter {
     }
 
     /**
-     * Shrinks the receive buffer to save memory, now that the connection is established. The TCP handshake fixes the
-     * maximum window size on the basis of the buffer size. Had the buffer been small then, the connection could not
-     * benefit from enlarging it later.
+     * Shrinks the receive buffer to save memory. This must wait until after the TCP handshake, because a small buffer
+     * during the handshake permanently limits the window size.
      */
     @Override
     public void channelActive(ChannelHandlerContext ctx) {
@@ -204,9 +196,8 @@ public final class ReceiveWindow extends ChannelInboundHandlerAdapter {
 
     private static void shrink(Channel socket) {
         try {
-            // In the TCP handshake, the kernel told the endpoint that it may send half of the socket's buffer size. Do
-            // not shrink the buffer below that amount. The size passed to resize() is halved once more, because the
-            // kernel doubles it.
+            // Keep at least half of the buffer, because the TCP handshake already allowed the peer to send that much.
+            // The second division by 2 is needed because Linux doubles any size that we set.
             int announcedBytes = socket.config().getOption(ChannelOption.SO_RCVBUF) / 2;
             resize(socket, Math.min(EventLoops.RECEIVE_BUFFER_BYTES, Math.max(NARROW_BYTES, announcedBytes / 2)));
         } catch (ChannelException e) {

@@ -36,9 +36,8 @@ final class RelayBufferAllocator implements RecvByteBufAllocator {
     }
 
     /**
-     * Creates an allocator and installs it in the source channel. If the channel has already been read from, Netty
-     * silently keeps the old allocator. Before relying on the new one, call {@link #used} to find out whether it took
-     * effect.
+     * Creates an allocator and installs it in the source channel. Netty silently ignores this after the channel's first
+     * read, so check {@link #used} before relying on the allocator.
      */
     static RelayBufferAllocator of(EpollSocketChannel source, EpollSocketChannel target, Loop loop) {
         RelayBufferAllocator reads = new RelayBufferAllocator(source, target, loop);

@@ -11,58 +11,46 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Delays the requests of a client that starts very many requests or does not read its responses. Each unread response
- * can occupy a megabyte of socket buffers, so even a legitimate client could otherwise hit the hard memory limits that
- * {@link ClientShares} and {@link PausedTransfer} enforce.
+ * Delays the requests of a client that sends too many or does not read the responses. Each unread response can fill a
+ * megabyte of socket buffers. Pacing keeps legitimate clients below the hard limits of {@link ClientShares} and {@link
+ * PausedTransfer}.
  *
- * <p>Each client has a limited number of <em>slots</em> ({@link #SHARE}). A request takes a slot when it starts, and
- * the slot expires after a short time. The request takes a slot again if its response turns out to be large. When all
- * slots are taken, new requests wait. {@link #BURST} also limits how quickly requests can start. A client that reads
- * promptly is allowed to exceed both limits.
+ * <p>Each client has {@link #SHARE} slots. A request holds a slot briefly at the start, and again if the response is
+ * large. When all slots are taken, new requests wait. Clients that read promptly may exceed the limit.
  *
- * <p>Each HTTP/2 or HTTP/3 connection has {@linkplain #of its own pacer}, in which a slot does not expire while the
- * client is failing to read the response. A client's HTTP/1.1 and TCP connections {@linkplain ClientShares#pacer share
- * one pacer} per event loop. Its slots expire regardless, so that slow downloads cannot block new connections.
+ * <p>Each HTTP/2 or HTTP/3 connection has {@linkplain #of its own pacer}. A client's HTTP/1.1 and TCP connections
+ * {@linkplain ClientShares#pacer share one pacer} per event loop.
  *
  * <p>Confined to one event loop. Times are {@link System#nanoTime()} values.
  */
 public final class RequestPacer {
     /**
-     * Number of request slots per client. A request occupies a slot while it might fill the socket buffers, for example
-     * during a large download. When all slots are taken, new requests are queued.
-     *
-     * <p>Users behind the same IP address count as one client, so their pacers compete for these slots. To prevent
-     * starvation, a pacer that holds no slot may take one beyond the limit, provided that the connection is ready to
-     * receive the response.
+     * The normal limit on concurrent requests from one client IP address. The limit protects socket memory, so it only
+     * counts requests that might fill the buffers, such as large downloads.
      */
     private static final int SHARE = 12;
 
     /**
-     * A slightly higher limit on a client's concurrent requests than {@code SHARE}. It applies when the earlier
-     * requests are only waiting for the client to read their responses. This lets a user follow a link while the page's
-     * images are still loading.
+     * The limit on a client's concurrent requests, including a small reserve. The reserve lets a user follow a link
+     * while images are still loading.
      */
     private static final int SHARE_WITH_RESERVE = 16;
 
     /**
-     * The higher slot limit that applies when none of a client's current responses is making progress. The client may
-     * be waiting for a queued request's response before it reads the others, so the normal limit could cause a
-     * deadlock. A queued request qualifies for this limit only if the client is ready to receive its response.
+     * A client may refuse to read any response until it gets one that we are still holding back. To break this
+     * deadlock, we allow 24 concurrent requests when all of its responses have stalled.
      */
     private static final int SHARE_AT_STANDSTILL = 24;
 
     /**
-     * How long a request counts against its client's concurrency limit after starting or resuming. This spaces out a
-     * burst of requests, so that the proxy can see whether the first responses are large before it starts more.
+     * For 20 ms after a request starts or resumes, we assume that its response will be large. During that time, the
+     * request counts toward the client's limit on concurrent large downloads.
      */
     private static final long MOMENT_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
     /**
-     * If none of a client's responses makes progress for this long, the client may start a few requests beyond its
-     * limit. This avoids a deadlock with clients that wait for several response headers before reading any body.
-     *
-     * <p>The value has a second use. If a request starts while the client is not ready to read, the request counts
-     * against the client's limit for this long.
+     * If a client reads nothing for one second, we start a few more of its queued requests. Some clients wait for the
+     * headers of several responses before reading any body, and could otherwise hang.
      */
     private static final long STANDSTILL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -79,33 +67,32 @@ public final class RequestPacer {
     private static final long BULK_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
     /**
-     * How long after its start a request can still be classified as a large download. Large downloads hold up the same
-     * client's other requests. A response that is still running after this time is probably a live stream, and should
-     * not hold them up.
+     * A response can be classified as a large download only during its first second. This keeps a long-running live
+     * stream from holding up the client's other requests.
      */
     private static final long YOUNG_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /**
-     * Limits bursts of requests. A new request waits if this many requests started within the last {@link #BURST_NANOS}
-     * and are still in progress. This bounds memory use even if the client reads no responses.
+     * New requests normally wait once 30 requests from the last half second are still unfinished. This bounds memory
+     * use even if the client reads no responses.
      */
     private static final int BURST = 30;
 
     /**
-     * How long an unfinished request counts toward {@code BURST}, the limit on recently started requests. That limit
-     * covers the time in which the size of a response is still unknown, and most responses begin within this period.
+     * Limits how long a slow request can hold up new requests under the {@code BURST} limit. Half a second is usually
+     * enough to learn whether the response will need much memory.
      */
     private static final long BURST_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     /**
-     * How many responses an HTTP/2 or HTTP/3 client must read promptly before its concurrency limit rises by one. The
-     * value is large so that the limit rises only slightly during a single page load.
+     * Fast HTTP/2 and HTTP/3 clients may run more requests at once. Their limit grows by one for every 16 responses
+     * that they read promptly.
      */
     private static final int RESPONSES_PER_REQUEST = 16;
 
     /**
-     * How many requests an HTTP/1.1 or TCP client may start without delay for each response that it has read promptly.
-     * The value is greater than 1 so that a fast client's concurrency can grow exponentially.
+     * Lets fast HTTP/1.1 and TCP clients ramp up quickly. Each time a client reads a response promptly, two more of its
+     * requests may start without queuing.
      */
     private static final int STARTS_PER_RESPONSE = 2;
 
@@ -152,9 +139,8 @@ public final class RequestPacer {
     }
 
     /**
-     * Creates the pacer for an HTTP/2 or HTTP/3 connection. Pacing limits are meant for a single client, so this method
-     * returns null (no pacing) if the connection carries the requests of many clients, as a connection from a trusted
-     * proxy does.
+     * Creates the pacer for an HTTP/2 or HTTP/3 connection. Returns null for a connection shared by many clients, such
+     * as a trusted proxy's. Per-client limits do not suit such connections.
      */
     public static @Nullable RequestPacer of(Loop loop, Channel connection) {
         return ClientAddresses.isShared(connection)
@@ -163,17 +149,16 @@ public final class RequestPacer {
     }
 
     /**
-     * Returns whether this pacer has no work and can be discarded. It must also have been inactive for one second,
-     * because within that time a request that it has already let through can still turn out to be a large download,
-     * which it must count.
+     * Returns whether this pacer can be discarded. That requires a full second of inactivity, because a recent request
+     * may still turn out to be a large download.
      */
     boolean isIdle(long nowNanos) {
         return queue.isEmpty() && counted.isEmpty() && nowNanos - movedNanos >= YOUNG_NANOS;
     }
 
     /**
-     * Starts as many queued requests as the limits allow. Must be called periodically. The concurrency limit is shared
-     * with the client's other connections, and this pacer is not notified when a request finishes there and makes room.
+     * Starts as many queued requests as the limits allow. Call this periodically, because the client's other
+     * connections can free slots without notifying this pacer.
      */
     public void sweep(long nowNanos) {
         if (recent.isEmpty()) {
@@ -267,8 +252,8 @@ public final class RequestPacer {
     }
 
     /**
-     * Sets a timer that tries to start the queued requests. They may be waiting for a running request to give up its
-     * concurrency slot, which can happen by timeout, with no I/O event to wake the pacer.
+     * Schedules another attempt to start queued requests. A new request normally frees its slot after 20 ms even if it
+     * is still running. No I/O event marks that moment, so we need a timer.
      */
     private void setTimer() {
         if (!timerSet && hasNewRequest()) {
@@ -363,8 +348,7 @@ public final class RequestPacer {
             if (pacer != null && bytes >= BULK_BYTES && pacer.loop.now() - startNanos < YOUNG_NANOS) {
                 untilNanos = pacer.loop.now() + BULK_NANOS;
                 if (!counts && !earned) {
-                    // A request normally counts against the client's limit only briefly, and this one has already
-                    // stopped counting. Its response has turned out to be large, so make it count again.
+                    // The response has turned out to be large, so count this request against the client's limit again.
                     pacer.count(this);
                 }
             }

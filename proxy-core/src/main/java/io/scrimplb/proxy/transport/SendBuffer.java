@@ -9,11 +9,10 @@ import io.netty.channel.epoll.EpollSocketChannel;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Combines small writes, such as a message head and a short body, into one system call. The buffer holds data for one
- * channel at a time. It is confined to one event loop and must be flushed before the loop iteration ends.
+ * Combines small writes, such as response headers and a short body, into one system call.
  *
- * <p>Each loop has two instances. The one for plaintext channels writes directly to the socket where epoll allows it,
- * bypassing Netty. The one for TLS channels does the same through {@link DirectTls}.
+ * <p>Each event loop has one buffer for plaintext connections and one for TLS. A buffer holds data for only one
+ * connection at a time. Use it only on its event loop, and flush it before the loop iteration ends.
  */
 public final class SendBuffer {
     /** The buffer size. Under the default limits, any message head fits, with room left for a short body. */
@@ -66,10 +65,12 @@ public final class SendBuffer {
     }
 
     /**
-     * Returns an empty buffer in which a channel can collect output while other channels send theirs. The caller must
-     * release it or pass it to {@link #sendNow} before the loop iteration ends.
+     * Lends a channel an empty buffer for collecting its output. Before the loop iteration ends, the caller must
+     * release the buffer or pass it to {@link #sendNow}.
      *
-     * @param length the size to allocate if another channel has already borrowed the loop's reusable buffer
+     * <p>One buffer is kept for this purpose. If it is already in use, a new one is allocated.
+     *
+     * @param length the size of a newly allocated buffer
      */
     public ByteBuf borrowBatch(Channel to, int length) {
         if (batch.capacity() == 0) {
@@ -94,9 +95,8 @@ public final class SendBuffer {
             bytes.release();
         } else if (bytes == batch
                 || !TightAllocator.isTight(left, Math.max(ReceiveBuffer.BYTES, wholeCapacity(bytes)))) {
-            // Move the few unsent bytes to a small buffer. Queuing the large one would hold far more memory than the
-            // channel's write limit accounts for, because that limit counts only unsent bytes. The batch buffer
-            // is never queued, because other channels need it.
+            // Copy the unsent bytes, so that the large buffer can be reused right away. Otherwise, a slow client could
+            // tie up a whole buffer for just a few bytes.
             try {
                 write(to, copy(to, bytes));
             } finally {
@@ -184,9 +184,8 @@ public final class SendBuffer {
         try {
             return to.alloc().directBuffer(bytes.readableBytes()).writeBytes(bytes);
         } catch (OutOfMemoryError e) {
-            // The bytes could not be copied out of the shared buffer. Discard them, or the next channel to use the
-            // buffer would send them to the wrong peer. That leaves a gap in this channel's output, so reset the
-            // channel.
+            // Clear the shared buffer so that these bytes cannot leak to another connection. Then reset this channel,
+            // because part of its output is lost.
             bytes.clear();
             LingeringClose.reset(to);
             throw e;
@@ -194,11 +193,8 @@ public final class SendBuffer {
     }
 
     /**
-     * Writes the buffer's content to a TLS channel.
-     *
-     * <p>The buffer is lent to the TLS handler without copying, and is normally taken back for reuse when the write
-     * returns. It is released instead if the handler still references it, or if code triggered by the write has
-     * allocated a new buffer for this object.
+     * Writes the buffer to a TLS channel without copying. The buffer is reused only if the TLS handler has finished
+     * with it.
      *
      * @param behind data to write after the buffer's content. Ownership passes to the channel
      */

@@ -47,11 +47,10 @@ public record SplicedBody(int sent, ByteBuf rest) {
     }
 
     /**
-     * Splices the available data from one channel to another. Does nothing unless both are epoll sockets and the target
-     * has no queued writes. The caller must ensure that no handler needs to modify the data.
+     * Splices available body data between two epoll sockets, bypassing all handlers. Does nothing for other channels or
+     * if the target has queued writes.
      *
-     * <p>The body's last byte is left for an ordinary read. That read also picks up any stray data after the body,
-     * which would otherwise stay in the socket and be mistaken for the next response.
+     * <p>The last byte is left for an ordinary read, which detects stray data after the body.
      *
      * @param remaining the number of body bytes still expected
      */

@@ -79,11 +79,11 @@ final class SplicedDirection {
     }
 
     /**
-     * Splices the available data from the source socket to the target. If this method returns normally, the caller must
-     * then do an ordinary read, because splicing does not detect the end of the input.
+     * Splices the available data from the source socket to the target. Follow this with an ordinary read, because
+     * splicing does not detect EOF.
      *
      * @throws UncheckedIOException if the source has failed
-     * @throws RuntimeException {@link #NOTHING_READ}, to skip that read because the target cannot take more data yet
+     * @throws RuntimeException {@link #NOTHING_READ} if the target is full and the ordinary read must be skipped
      */
     void move() {
         if (waiting) {

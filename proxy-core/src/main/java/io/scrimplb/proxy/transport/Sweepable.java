@@ -27,11 +27,10 @@ public interface Sweepable {
     void sweep(long nowNanos);
 
     /**
-     * Called on every object when the proxy is stopping or a listener has closed. Each object checks whether this
-     * concerns it, and if so, finishes its requests and closes.
+     * Closes this object once its requests have finished. A new connection may wait briefly for its first request, and
+     * then close in {@link #sweep}.
      *
-     * <p>A connection that has not yet received its first request may stay open a little longer to wait for it. {@link
-     * #sweep} must then close that connection later.
+     * <p>Implementations must ignore the call unless the proxy is stopping or their own listener has closed.
      */
     void drain();
 

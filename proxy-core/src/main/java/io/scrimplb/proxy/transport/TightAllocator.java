@@ -77,8 +77,8 @@ public final class TightAllocator extends AbstractByteBufAllocator {
     }
 
     /**
-     * Always returns true, although only some buffers are pooled. Netty must copy a heap buffer to direct memory before
-     * writing it, and uses this allocator for the copy only if it claims to pool.
+     * Claims that all buffers are pooled. Otherwise, Netty bypasses this allocator when copying heap buffers to direct
+     * memory.
      */
     @Override
     public boolean isDirectBufferPooled() {

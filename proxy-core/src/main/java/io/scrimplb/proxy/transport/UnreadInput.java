@@ -61,14 +61,11 @@ public final class UnreadInput {
     }
 
     /**
-     * Sends an immediate ACK, so that {@link #isAbsent} can detect stray data that the server has written but not yet
-     * sent. Costs a system call and a packet.
+     * Sends a TCP ACK immediately, prompting the server to send any bytes delayed by Nagle's algorithm (RFC 9293,
+     * 3.7.4). {@link #isAbsent} can then detect stray bytes after a response, before we mistake them for the next
+     * response.
      *
-     * <p>With Nagle's algorithm, a server holds back small writes until it gets an ACK (RFC 9293, 3.7.4). Linux would
-     * normally delay that ACK until our next request. The stray data would then arrive and be mistaken for that
-     * request's response.
-     *
-     * @return false if the ACK cannot be sent, in which case the connection must not be reused
+     * @return false on failure; the connection must then not be reused
      */
     public static boolean solicit(Channel channel) {
         if (channel instanceof EpollDomainSocketChannel || channel instanceof NioDomainSocketChannel) {

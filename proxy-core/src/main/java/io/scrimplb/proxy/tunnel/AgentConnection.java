@@ -59,9 +59,9 @@ final class AgentConnection extends TunnelConnection {
 
     /**
      * @param destinations resolves a requested target to a local destination
-     * @param full called for each new stream; returns true if this process has no room for it
-     * @param changed called on each timer tick and when the load balancer announces its shutdown, so that the
-     *     connection's owner can check whether it is still usable
+     * @param full returns true if this process has no room for a new stream
+     * @param changed prompts the owner to check that this connection is still usable. Called on each timer tick and
+     *     when the load balancer announces its shutdown
      */
     AgentConnection(
             Channel channel,

@@ -39,8 +39,8 @@ final class AgentFlows {
     private static final long KEPT_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     /**
-     * The maximum size of a datagram that is kept for a retry. An application may have several addresses. We keep a
-     * copy of a flow's first datagram, so that we can send it to the next address if one refuses it.
+     * A flow's first datagram is saved in case we must retry at another of the application's addresses. Datagrams above
+     * this size are not saved.
      */
     private static final int MAX_SPARE_BYTES = 1_500;
 
@@ -76,9 +76,8 @@ final class AgentFlows {
     }
 
     /**
-     * Returns whether there is room for the given UDP flow. Flows whose tunnel stream has broken are kept in case they
-     * resume, and count toward the limit. If the limit has been reached, the one that has waited longest is closed to
-     * make room.
+     * Tries to make room for a UDP flow, and returns whether the flow fits. At the limit, closes the flow that has been
+     * disconnected from the tunnel the longest.
      */
     boolean makeRoom(Key key) {
         if (flows.containsKey(key)) {

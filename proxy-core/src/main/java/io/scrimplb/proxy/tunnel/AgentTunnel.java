@@ -40,8 +40,8 @@ final class AgentTunnel {
     private static final int CONNECT_MILLIS = 2_000;
 
     /**
-     * Timeout for opening a tunnel connection. It allows for a wait after the TLS handshake: the load balancer stays
-     * silent until this backend's announcement of its applications has arrived, which is sent separately.
+     * Timeout for opening a tunnel connection. It includes time for our announcement to reach the load balancer, which
+     * stays silent until then.
      */
     private static final long OPEN_SECONDS = 10;
 
@@ -119,11 +119,9 @@ final class AgentTunnel {
     }
 
     /**
-     * Returns the number that identifies a tunnel connection. At the load balancer, a new connection from this backend
-     * replaces any older one with the same number.
-     *
-     * <p>If one load balancer has two addresses, this backend may open a tunnel to each. With plain slot numbers, the
-     * two tunnels would keep replacing each other's connections, so the number also includes a hash of the address.
+     * Returns the ID of a tunnel connection. When we reconnect with the same ID, the load balancer drops the old
+     * connection. The address is mixed in, so that tunnels to two addresses of one load balancer do not evict each
+     * other.
      */
     private int numberOf(int slot) {
         return Math.floorMod(loadBalancer.hashCode(), Integer.MAX_VALUE / slots.length) * slots.length + slot;
@@ -190,9 +188,7 @@ final class AgentTunnel {
                 reason = "the connection was lost";
                 pauseMillis = PAUSE_MILLIS;
             } finally {
-                // No further connection attempt can start until pause() has run, so call it even after an
-                // OutOfMemoryError. Pausing after a successful attempt prevents a tight reconnect loop if the new
-                // connection closes immediately.
+                // Schedule the next connection attempt even after an exception. Otherwise, we might never reconnect.
                 pause();
             }
         }

@@ -114,8 +114,7 @@ final class DatagramFrames extends ChannelInboundHandlerAdapter implements Datag
     }
 
     /**
-     * Tells the load balancer the local address of the UDP socket from which this backend forwards the stream's
-     * datagrams to the application.
+     * Tells the load balancer which source address this backend uses to send the stream's datagrams to the application.
      */
     void sendSource(InetSocketAddress source) {
         byte[] host = source.getAddress().getAddress();

@@ -8,9 +8,8 @@ import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
 
 /**
- * Submits tasks from one event loop to another without waking the receiving loop each time. That loop is woken once,
- * when the submitting loop has finished its own pending work. This avoids a context switch per task when both loops
- * share a processor. Thread-safe.
+ * Passes tasks between event loops, waking the receiving loop only once per batch. This saves context switches when
+ * both loops share a processor. Thread-safe.
  */
 final class Handover implements Runnable {
     private static final FastThreadLocal<Handover> OF_THREAD = new FastThreadLocal<>() {

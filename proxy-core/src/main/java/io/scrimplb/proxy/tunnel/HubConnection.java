@@ -120,8 +120,8 @@ final class HubConnection extends TunnelConnection {
 
     @Override
     void tick() {
-        // Read this first. super.tick() may queue a ping, which would count as unsent output and keep the connection
-        // from being closed below.
+        // Check for unsent data first, because super.tick() may queue a ping. A mere ping must not keep us from closing
+        // the connection below.
         boolean drained = writer.isDrained();
         super.tick();
         questions = Math.max(0, questions - 1);
@@ -137,9 +137,8 @@ final class HubConnection extends TunnelConnection {
 
     @Override
     long restMillis() {
-        // An idle connection may suspend its timer, but not while "questions" is high. That counter detects floods:
-        // each PING or SETTINGS frame raises it, and only timer ticks lower it. Without the ticks, ordinary pings would
-        // eventually add up to a flood.
+        // Keep the timer at full speed after a burst of pings. The rate limit allows one ping per timer tick, so a
+        // slower timer could make normal pings look like a flood.
         return backendRests && !retired && questions <= 1 ? REST_MILLIS : 0;
     }
 

@@ -95,9 +95,8 @@ final class HubTunnel {
     }
 
     /**
-     * Retires a connection for which the backend has opened a replacement. The old connection gets no new streams, and
-     * streams that are still being opened on it are queued for another connection. Its established streams are left
-     * running, because it may still work.
+     * Retires a connection that the backend has replaced. Established streams keep running, since the old connection
+     * may still work. Streams that are still opening move to another connection.
      */
     private void replaced(HubConnection old) {
         old.retire();

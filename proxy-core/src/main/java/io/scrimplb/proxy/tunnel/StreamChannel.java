@@ -126,8 +126,8 @@ final class StreamChannel extends AbstractChannel implements DuplexChannel, Unre
     }
 
     /**
-     * Returns whether the peer may have used up its flow-control window. That can happen with as little as a quarter of
-     * the window unread here, because bytes that have already been read are credited back to the peer only in batches.
+     * Returns whether we have so much unread data that flow control may be blocking the sender. A quarter of the
+     * initial window is enough, because we also delay window updates for data already read.
      */
     @Override
     public boolean mayBlockSender() {
@@ -424,9 +424,8 @@ final class StreamChannel extends AbstractChannel implements DuplexChannel, Unre
     }
 
     /**
-     * Returns the exception for a connection attempt that timed out. If the tunnel was working from the start of the
-     * attempt, this is an ordinary connect timeout, which counts as a failure of the endpoint. Otherwise it is a {@code
-     * TunnelException}, which allows the request to be queued and retried.
+     * Returns the exception for a connect timeout, blaming either the endpoint or the tunnel. If the tunnel was down, a
+     * {@code TunnelException} lets the request be queued and retried.
      */
     private IOException late() {
         return stream != null && stream.hasBegunAtOnce()

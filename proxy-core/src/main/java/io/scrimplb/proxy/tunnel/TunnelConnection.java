@@ -59,9 +59,8 @@ abstract class TunnelConnection {
     static final long TICK_MILLIS = 500;
 
     /**
-     * After this many timer ticks without data from the peer, the connection is suspected to be broken and another one
-     * is tried. A working connection with open streams is not silent for that long, because the load balancer pings
-     * every second.
+     * After five timer ticks (2.5 s) of silence, we suspect a broken connection and try another. A healthy connection
+     * with open streams carries a ping every second.
      */
     private static final int DOUBTFUL_TICKS = 5;
 
@@ -283,8 +282,8 @@ abstract class TunnelConnection {
     }
 
     /**
-     * Handles a DATA frame. A frame for a stream that has been reset is dropped without an error reply, because such
-     * replies would pile up in memory if the peer kept sending but stopped reading.
+     * Handles a DATA frame. If the stream has been reset, we drop the frame without sending an error. Error replies
+     * could pile up in memory if the peer never reads them.
      */
     private void data(int streamId, ByteBuf bytes, int length, boolean ends) throws Http2Exception {
         receivedBytes += length;

@@ -77,8 +77,8 @@ public final class TunnelHub implements Dialer.Tunnels, AutoCloseable {
     }
 
     /**
-     * @param earlyLimit how long a new tunnel connection may wait for {@code bind} to assign its backend an address,
-     *     before the connection is closed
+     * @param earlyLimit a backend may connect before {@code bind} has assigned it an address. This is how long such a
+     *     connection may wait
      */
     TunnelHub(Duration earlyLimit) {
         this.earlyLimit = earlyLimit;
@@ -238,8 +238,8 @@ public final class TunnelHub implements Dialer.Tunnels, AutoCloseable {
     }
 
     /**
-     * Returns an executor with which a watchdog can check that the tunnel thread responds. If that thread is not
-     * running, it cannot be stuck, so tasks simply run on the caller's thread.
+     * Returns an executor for watchdog checks of the tunnel thread. If there is no tunnel thread, tasks run on the
+     * caller's thread.
      */
     public Executor thread() {
         return task -> {

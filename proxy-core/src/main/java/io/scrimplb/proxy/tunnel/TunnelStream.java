@@ -42,8 +42,8 @@ final class TunnelStream {
     // ---- Called by the channel, on its event loop
 
     /**
-     * Returns whether this stream was opened on a healthy tunnel without having to wait for one. Only then can a
-     * connect timeout be blamed on the endpoint rather than on the tunnel.
+     * Returns whether this stream got a healthy tunnel connection without waiting. Used to decide whether to blame a
+     * connect timeout on the endpoint or on the tunnel.
      */
     boolean hasBegunAtOnce() {
         WireStream at = wire;
@@ -73,9 +73,8 @@ final class TunnelStream {
     }
 
     /**
-     * Marks the start of a new request or response on a reused stream, by setting {@link TunnelWriter#REUSE_MARK} on
-     * the next DATA frame. If data from the previous message is still queued, the next frame would belong to that
-     * message, so no mark is sent at all.
+     * Marks the next DATA frame as the start of a new request or response; see {@link TunnelWriter#REUSE_MARK}. Does
+     * nothing if part of the previous message is still queued.
      */
     void mark() {
         ask(() -> {
@@ -241,9 +240,8 @@ final class TunnelStream {
     }
 
     /**
-     * Handles a {@link TunnelWriter#REUSE_MARK}, with which the peer marks where the next request or response begins on
-     * a reused stream. Delivers the bytes that came before the mark to the channel, and then notifies the channel of
-     * the mark.
+     * Tells the channel that a new request or response begins here; see {@link TunnelWriter#REUSE_MARK}. All earlier
+     * bytes are delivered first.
      */
     void marked() {
         passOn();
@@ -286,8 +284,8 @@ final class TunnelStream {
     }
 
     /**
-     * Schedules a task on the channel's event loop. The task is queued even if we are already on that loop. It invokes
-     * the channel's handlers, which could otherwise call back into the tunnel in the middle of an operation.
+     * Queues a task on the channel's event loop. The task never runs inline, so handlers cannot re-enter the tunnel
+     * during an operation.
      */
     private boolean tell(Runnable task) {
         return Handover.run(tunnels, channel.eventLoop(), task);

@@ -38,10 +38,8 @@ final class TunnelWriter {
     static final int MAX_WAITING_CONTROL_BYTES = 128 * TunnelConnection.MAX_STREAMS;
 
     /**
-     * A custom DATA frame flag, in a bit that HTTP/2 leaves unused. Unlike an ordinary HTTP/2 stream, a tunnel stream
-     * can carry several requests in turn. On reuse, this flag marks the first frame of the new request and of its
-     * response, so that the load balancer can tell that response from leftover bytes of the previous one. See the
-     * package description.
+     * A custom DATA frame flag that marks a new request or response on a reused stream. It lets the load balancer
+     * recognize leftover bytes from the previous response. See the package description.
      */
     static final short REUSE_MARK = 0x40;
 

@@ -39,9 +39,8 @@ final class WireStream {
     boolean marksNextFrame;
 
     /**
-     * Whether the load balancer is waiting for the backend to echo the {@code REUSE_MARK} flag. The load balancer sends
-     * this flag when it reuses a stream for another request, and the echo confirms that the reuse is safe. A flag that
-     * the load balancer receives while this field is false is ignored.
+     * Whether the load balancer is waiting for the backend to confirm that this stream is safe to reuse. The backend
+     * confirms by echoing {@code REUSE_MARK}. Unexpected echoes are ignored.
      */
     boolean expectsMark;
 

@@ -13,9 +13,8 @@ final class Backlog {
     static final int MAX_DATAGRAMS = 256;
 
     /**
-     * The first datagram in a flow's queue is exempt from the port's limit on queued bytes if it is no larger than
-     * this. A new client can therefore queue a datagram even during a flood. The memory is budgeted as part of each
-     * flow's fixed cost, {@link Footprint#FLOW}.
+     * A flow's first queued datagram is exempt from the port's memory limit, up to this size. New clients can thus get
+     * through during a flood. These bytes are included in {@link Footprint#FLOW}.
      */
     static final int FREE_BYTES = 1_500;
 

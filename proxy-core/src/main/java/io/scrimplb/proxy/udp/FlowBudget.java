@@ -37,9 +37,8 @@ public final class FlowBudget {
     }
 
     /**
-     * Returns the maximum number of flows that one UDP port may have right now. All UDP ports share a total limit,
-     * which shrinks when TCP connections need the memory. A port may use 80% of what the other ports are not using, so
-     * that a flood on one port leaves room for new flows on the others.
+     * Returns the current flow limit for one UDP port. A port gets 80% of the available capacity, so that a flood
+     * cannot starve other ports. The capacity shrinks when TCP connections need the memory.
      *
      * @param own the port's current number of flows
      */

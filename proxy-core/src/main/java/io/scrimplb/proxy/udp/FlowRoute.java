@@ -55,8 +55,8 @@ final class FlowRoute implements DatagramLink.Events {
     private final long number;
 
     /**
-     * The current endpoint, or null if there is none. A flow inherited from a previous proxy process can have an open
-     * link while this is null, if its endpoint is not in this process's configuration.
+     * The endpoint that gets this client's datagrams, or null if there is none. Also null if we inherited an open
+     * socket from the previous process but do not know its endpoint.
      */
     private @Nullable Endpoint endpoint;
 
@@ -81,8 +81,8 @@ final class FlowRoute implements DatagramLink.Events {
     private long openedNanos;
 
     /**
-     * The last time that there was a reason to stay with the endpoint: it either sent a datagram or was still eligible
-     * for traffic. The flow detaches from it after {@code LEAVE_NANOS} without either.
+     * The last time that the endpoint was in service or sent a reply. A client stays with an out-of-service endpoint
+     * until the endpoint has been silent for two seconds.
      */
     private long wantedNanos;
 
@@ -110,9 +110,8 @@ final class FlowRoute implements DatagramLink.Events {
             } else if (link == present) {
                 port.dropped(DropReason.CONGESTED);
             } else {
-                // The send failed and closed the link. The endpoint actually refused an earlier datagram, but a UDP
-                // socket reports that only on a later operation. The current datagram was never sent, so forward it
-                // again on a new link.
+                // UDP reports errors late, so this failure belongs to an earlier datagram. The current datagram was
+                // never sent; retry it on a new link.
                 flow.forward(datagram);
             }
         } else if (!backlog.add(datagram)) {
@@ -305,8 +304,8 @@ final class FlowRoute implements DatagramLink.Events {
         if (nowNanos - wantedNanos >= LEAVE_NANOS || (health != null && health.isHeld())) {
             leave();
         } else if (health != null && health.has(EndpointFact.LEAVING)) {
-            // The Scrimp backend process is shutting down and waits for its requests in flight, so stop counting this
-            // flow as one. Keep forwarding datagrams, because the application is a separate process and may stay up.
+            // Report this UDP session as finished, so that it does not delay the backend's shutdown. Keep forwarding
+            // datagrams anyway, because the application itself may go on running.
             attempt.end(Outcome.ANSWERED);
         } else if (health != null && endpoint != null && attempt.endpoint() == null) {
             count(endpoint);

@@ -34,10 +34,7 @@ final class FlowTable<F> {
      */
     static final long GRACE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    /**
-     * The table may exceed its capacity until it holds this many flows that are not yet established. This lets new
-     * clients in even when established flows take up all the room.
-     */
+    /** Reserves 16 slots for new UDP flows, so that established flows can never lock out new clients. */
     static final int MIN_PROBATION = 16;
 
     private final ToLongFunction<F> lastUse;

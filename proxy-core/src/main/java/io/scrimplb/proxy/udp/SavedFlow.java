@@ -42,9 +42,8 @@ record SavedFlow(FlowKey key, InetSocketAddress peer, InetSocketAddress socket, 
      */
     record Route(InetSocketAddress endpoint, String member, long number, int descriptor) {
         /**
-         * Returns whether {@code other} is the endpoint that the flow used in the previous process. An endpoint behind
-         * a tunnel has a synthetic IP address, which may differ in this process. Such an endpoint is therefore
-         * identified by its backend, its host (such as a container) on that backend, and its port.
+         * Returns whether {@code other} is the endpoint that the flow used in the previous process. Tunnel addresses
+         * can differ between processes, so tunneled endpoints are compared by backend, host and port.
          */
         boolean leadsTo(Endpoint other) {
             InetAddress host = other.address().getAddress();

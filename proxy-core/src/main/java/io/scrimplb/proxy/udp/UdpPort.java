@@ -53,10 +53,7 @@ public final class UdpPort implements DatagramService, Sweepable {
      */
     private static final int FIRST_TUNNEL_ROOM = 1_024;
 
-    /**
-     * The limit on tunnelled flows is raised in steps until the backend refuses a flow. Each step adds the current
-     * limit divided by this value.
-     */
+    /** To find out how many flows a tunnel's backend can handle, we raise our limit by about 3% (1/32) at a time. */
     private static final int TUNNEL_GROWTH_PART = 32;
 
     private static final long CALL_SECONDS = 10;
@@ -161,9 +158,8 @@ public final class UdpPort implements DatagramService, Sweepable {
                 || context.bans().contains(client)
                 || !to.admits(client, null)
                 || dialer.breakLoop(sender, port)
-                // Refuse datagrams that claim to come from one of the application's own endpoints. An attacker could
-                // forge that source address to have the application's reply delivered to the application itself,
-                // starting an endless loop of replies.
+                // Refuse datagrams whose source address is one of the endpoints. An attacker could forge such a
+                // datagram, making the endpoint answer its own replies in an endless loop.
                 || to.endpoints().stream()
                         .anyMatch(endpoint -> endpoint.address().equals(sender))) {
             dropped(DropReason.REFUSED);
@@ -206,8 +202,8 @@ public final class UdpPort implements DatagramService, Sweepable {
     }
 
     /**
-     * Called when the backend at the other end of a tunnel has no room for another flow. Lowers this port's own flow
-     * limit, so that it evicts old flows and thereby makes room on the backend.
+     * Called when the backend behind a tunnel cannot accept more UDP flows. We lower our own limit in response, so that
+     * old flows are closed to make room for new ones.
      */
     void tunnelIsFull() {
         tunnelRoom = Math.max(FlowTable.MIN_PROBATION, Math.min(tunnelRoom, table.size() / 4 * 3));
@@ -234,10 +230,10 @@ public final class UdpPort implements DatagramService, Sweepable {
     }
 
     /**
-     * Records that a flow was just used.
+     * Marks a flow as recently used.
      *
-     * @param lasting true if the client has kept sending after its first request. This marks an ongoing session rather
-     *     than a single query, and makes the flow eligible for protection from eviction
+     * @param lasting whether the flow is an ongoing session, such as a VPN, rather than a single query. When the flow
+     *     table is full, single queries are evicted first
      */
     void used(Flow flow, boolean lasting) {
         if (!table.used(flow) && lasting) {
@@ -304,9 +300,8 @@ public final class UdpPort implements DatagramService, Sweepable {
     }
 
     /**
-     * Frees memory by ending flows. A flow can become "established" once its client keeps sending, and such flows are
-     * spared if possible: only the others are ended. If all flows are established, the least recently used half is
-     * ended.
+     * Frees memory by ending the flows that are not yet established. If there are none, ends the least recently used
+     * half of all flows.
      */
     @Override
     public void evict() {
@@ -360,9 +355,8 @@ public final class UdpPort implements DatagramService, Sweepable {
             handedOver = false;
             flows.values().forEach(flow -> flow.route.read(true));
             Set<Integer> unused = new HashSet<>(before.descriptors());
-            // The saved flows are ordered most important first. Restore them in that order, because only a limited
-            // number can be protected from eviction. Then mark them as used in reverse order, so that the most
-            // important flow ends up as the most recently used.
+            // The saved flows are listed most important first. Adding them in that order makes the important ones look
+            // least recently used. Correct this afterwards by marking the flows as used in reverse order.
             List<Flow> resumed = new ArrayList<>();
             for (SavedFlow one : saved) {
                 Flow flow = resume(one);

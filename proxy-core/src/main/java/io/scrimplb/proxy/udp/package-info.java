@@ -1,14 +1,13 @@
 /**
- * The UDP proxy. All datagrams between one client address and one local address belong to the same <em>flow</em>. Each
- * flow reaches its endpoint through a dedicated socket or tunnel stream.
+ * The UDP proxy. A <em>flow</em> consists of all datagrams between one client address and one local address. Each flow
+ * has its own socket or tunnel stream to the endpoint.
  *
  * <p>{@link io.scrimplb.proxy.udp.UdpPort} reads a port on one event loop. {@code FlowTable} decides which flows to
- * keep. {@link io.scrimplb.proxy.udp.FlowBudget} limits the flows of all ports together. {@code Flow} handles the
- * client side, and {@code FlowRoute} the endpoint side.
+ * keep, and {@link io.scrimplb.proxy.udp.FlowBudget} limits the total across all ports. {@code Flow} handles the client
+ * side, and {@code FlowRoute} the endpoint side.
  *
- * <p>UDP source addresses are easy to spoof. Flows therefore do not count towards per-client limits, or an attacker
- * could use up a victim's allowance. Nor can a new flow evict an active, established one, or a flood could push out
- * real clients.
+ * <p>Flows are exempt from per-client limits, because an attacker could spoof a victim's address. To withstand floods,
+ * new flows never evict active, established flows.
  */
 @NullMarked
 package io.scrimplb.proxy.udp;

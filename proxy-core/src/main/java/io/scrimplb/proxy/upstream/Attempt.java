@@ -34,9 +34,8 @@ import org.slf4j.LoggerFactory;
  */
 public final class Attempt {
     /**
-     * When connecting is slow, a request tries further endpoints in parallel, as a last resort even those marked
-     * unreachable. It skips the unreachable ones once this many attempts are in progress. Otherwise, a network outage
-     * would make every request try every endpoint, exhausting the file descriptors.
+     * A request with three pending connection attempts stops trying endpoints marked unreachable. This keeps a network
+     * outage from exhausting the file descriptors.
      */
     private static final int MAX_HOPELESS = 3;
 
@@ -69,8 +68,8 @@ public final class Attempt {
     private int busyConnects;
 
     /**
-     * The detector that was told that this attempt is being kept waiting by its endpoint, or null if none was. The same
-     * detector must be told when the response arrives.
+     * Set when this request has to wait for the endpoint, which may have run out of workers. We notify this detector
+     * when the response finally arrives.
      */
     private @Nullable BlockedWorkerDetector awaitedWorker;
 
@@ -92,8 +91,8 @@ public final class Attempt {
     private boolean endpointExpected;
 
     /**
-     * Whether the latest configuration has an endpoint for this application that is missing from {@link #upstream}. If
-     * so, a request that has run out of endpoints can still try the new one.
+     * Whether the application has gained an endpoint since {@link #upstream} was set. A request that has run out of
+     * endpoints can then try again.
      */
     private boolean outdated;
 
@@ -224,8 +223,8 @@ public final class Attempt {
     }
 
     /**
-     * Checks whether an endpoint has become available for this queued request, and if so, ends the wait. Endpoints that
-     * the request tried earlier may have recovered, so they are eligible again unless they are marked unreachable.
+     * Ends this queued request's wait if an endpoint is now available. Previously tried endpoints get another chance,
+     * because they may have recovered.
      *
      * @param now the application's newest configuration
      * @return whether an endpoint is available
@@ -364,10 +363,10 @@ public final class Attempt {
     }
 
     /**
-     * Records that the response or TCP session could go on indefinitely. If it lasts more than a few seconds, it is
-     * classified as a long-lived stream, which draining does not wait for.
+     * Records that the response or TCP session has no known end. After a few seconds, it counts as a long-lived stream.
+     * Draining an endpoint does not wait for such streams.
      *
-     * @param isStream true to classify it as a stream immediately, as for a WebSocket
+     * @param isStream true to count it as a long-lived stream right away, as for a WebSocket
      */
     public void openEnded(boolean isStream) {
         openEnded = true;
@@ -406,9 +405,8 @@ public final class Attempt {
     }
 
     /**
-     * Returns whether a download that the client has paused must be aborted to free its endpoint. It must be aborted if
-     * the endpoint is being drained or replaced. If the application has no timeout of its own for such pauses, the
-     * download is also aborted when other requests seem to be waiting for the endpoint's workers.
+     * Returns whether to abort a paused download to free its endpoint. For example, the endpoint may be draining, or
+     * other requests may be waiting for its workers.
      */
     public boolean mustFreeEndpoint() {
         if (current == null || upstream == null) {
@@ -418,8 +416,8 @@ public final class Attempt {
         if (state.retired() || state.health().isExcluded() || state.health().has(EndpointFact.LEAVING)) {
             return true;
         }
-        // Do not abort the download if the endpoint is a child load balancer or a file server, which free their own
-        // workers, or if the application has its own timeout for pauses.
+        // We need not abort a paused download if a configured idle timeout will end it. Child load balancers and file
+        // servers also deal with paused downloads on their own.
         if (current.isChild()
                 || current.mayChangePath()
                 || upstream.health().timeouts().tunnelIdle().isPresent()) {
@@ -492,8 +490,8 @@ public final class Attempt {
         if (endpoint == session && !stopped) {
             return false;
         }
-        // Connecting is slow, so consider trying a second endpoint in parallel. The delay may be nothing more than a
-        // lost packet, so an unhealthy or unchecked endpoint is worth trying only if the first one seems to be down.
+        // Connecting is slow, so consider trying a second endpoint in parallel. The cause may be just one lost packet,
+        // so an unhealthy endpoint is normally not worth trying.
         Standing least = opening >= MAX_HOPELESS ? Standing.UNHEALTHY : Standing.UNREACHABLE;
         Standing best = pick.bestStanding(among.endpoints());
         return best.isAtLeast(least) && (stopped || best.isAtLeast(Standing.DOUBTED) || best == Standing.UNREACHABLE);
@@ -508,9 +506,8 @@ public final class Attempt {
     }
 
     /**
-     * Records a successful connection to {@code endpoint}. A request may be connecting to several endpoints in
-     * parallel, so this need not be the endpoint that was picked last. In either case, the request continues with
-     * {@code endpoint}.
+     * Records a successful connection. The request continues with {@code endpoint}, even if other endpoints were being
+     * tried in parallel.
      */
     public void connected(Endpoint endpoint, long tookNanos) {
         endpoint.state().connected(loop.now());
@@ -574,10 +571,8 @@ public final class Attempt {
     }
 
     /**
-     * Ends the current attempt after a child load balancer has declined to process the request.
-     *
-     * <p>Ending an attempt normally wakes a queued request to use the freed slot, but this method does not. The child
-     * would decline that request too, which would wake another, and so on in a busy loop.
+     * Ends the current attempt because a child load balancer cannot serve the request. We do not start a queued request
+     * in its place, since the child is likely to refuse that one too.
      *
      * @param soon whether the child expects to have an endpoint soon
      */

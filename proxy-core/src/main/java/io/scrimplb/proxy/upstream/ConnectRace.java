@@ -79,10 +79,10 @@ public final class ConnectRace {
     }
 
     /**
-     * Ends the race, so that the request no longer waits for the connections still being opened.
+     * Stops waiting for the pending connection attempts.
      *
-     * @param keep false to cancel those attempts; true to let them continue, in order to learn whether their endpoints
-     *     are reachable (see {@link PendingConnection#leave})
+     * @param keep false to cancel the attempts. If true, they continue in the background, so that we still learn
+     *     whether the endpoints are reachable; see {@link PendingConnection#leave}
      */
     public void stop(boolean keep) {
         while (!entrants.isEmpty()) {

@@ -25,18 +25,16 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
     private static final int MAX_IDLE = 1024;
 
     /**
-     * Once a pool has reached this size, opening a new connection closes the oldest idle connection.
+     * Once a pool has 32 idle connections, opening another closes the oldest.
      *
-     * <p>A connection that has carried a request body may be reused only by the same client. Other clients have to open
-     * new connections, so without this limit the pool would keep growing. Many servers dedicate a worker to each idle
-     * connection, and have only 150 to 200 workers.
+     * <p>Idle connections can pile up when each is usable by only one client. Many servers tie up a worker per
+     * connection and have only 150 to 200 workers.
      */
     private static final int MAX_PASSED_OVER = 32;
 
     /**
-     * When a request can use none of the pooled connections and opens a new one, the oldest is closed if it has been
-     * idle for longer than this. The delay lets a client keep the connections reserved for it during a short pause
-     * between requests.
+     * A pooled connection must be idle for one second before a new connection may replace it. A client that pauses
+     * briefly between requests can thus reuse its connection.
      */
     private static final long REPLACEABLE_NANOS = 1_000_000_000L;
 
@@ -47,9 +45,8 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
     private static final int MAX_IDLE_PER_LOOP = 4096;
 
     /**
-     * The maximum number of idle connections with an {@linkplain Connection#isWide enlarged} receive buffer. If many
-     * such connections were reused for one slow client, their buffers would fill with unread responses and exceed the
-     * per-client limit on kernel memory.
+     * The maximum number of pooled connections with an {@linkplain Connection#isWide enlarged} receive buffer. Each
+     * such connection can tie up a lot of kernel memory if it is reused for a slow client.
      */
     private static final int MAX_WIDE_PER_LOOP = 8;
 
@@ -60,9 +57,8 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
     public static final long MAX_IDLE_NANOS = 25_000_000_000L;
 
     /**
-     * The pool closes idle connections that the {@link BlockedWorkerDetector} suspects of tying up an endpoint's
-     * workers. The detector can be wrong, so at most this many are closed between two periodic sweeps, or 100 per
-     * second.
+     * The {@link BlockedWorkerDetector} closes keep-alive connections that seem to block an endpoint's workers. It can
+     * be wrong, so it may close at most 25 per quarter second.
      */
     private static final int MAX_UNWANTED = 25;
 
@@ -101,9 +97,10 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
         boolean isWide();
 
         /**
-         * Tries to shrink the kernel's receive buffer to its initial size, and returns whether it is now small. The
-         * buffer is left alone on a low-latency connection, where the endpoint could overflow a shrunken buffer and
-         * cause costly retransmissions.
+         * Tries to shrink the kernel's receive buffer back to its initial size.
+         *
+         * @return false if the buffer stays enlarged. This happens on low-latency connections, where shrinking causes
+         *     retransmissions
          */
         boolean narrow();
 
@@ -125,9 +122,8 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
     /**
      * Takes a connection from the pool.
      *
-     * <p>To prevent request smuggling, a connection that has carried a request body is reserved for the client that
-     * sent the body. To keep the number of reserved connections low, a request with a body prefers one that is already
-     * reserved for its client. Requests without a body prefer an unreserved connection.
+     * <p>A request body could hide a smuggled request. After carrying a body, a connection is therefore reused only for
+     * the same client. That client's next upload gets the same connection if possible, so that the others stay shared.
      *
      * @param sender identifies the client; see {@link Connection#owner}
      * @param maxIdleNanos the longest acceptable idle time
@@ -159,10 +155,7 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
         return null;
     }
 
-    /**
-     * Closes the oldest idle connection to an endpoint that has only one worker. The idle connection occupies that
-     * worker, so the endpoint could not serve a new connection.
-     */
+    /** Closes the oldest idle connection to free the endpoint's only worker. */
     private void closeBlocking(EndpointState endpoint) {
         List<C> pool = pools.get(endpoint);
         if (pool != null && !pool.isEmpty() && unwanted < MAX_UNWANTED) {
@@ -172,10 +165,8 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
     }
 
     /**
-     * Decides whether to close the oldest idle connection before opening a new one.
-     *
-     * <p>A request may need a new connection because all idle ones are reserved for other clients. If none were ever
-     * closed in exchange, the pool would keep growing, and each idle connection may tie up a worker on the endpoint.
+     * Decides whether to close the oldest idle connection before opening a new one. Idle connections can pile up when
+     * each is usable by only one client. Left open, they could occupy all of the endpoint's workers.
      */
     private boolean shouldMakeRoom(EndpointState endpoint, List<C> pool, long nowNanos) {
         return pool.size() >= MAX_PASSED_OVER
@@ -220,8 +211,9 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
             worker.servedNew(nowNanos);
         }
         if (worker.hasSingleWorker(nowNanos)) {
-            // An idle connection occupies the endpoint's only worker, so give new requests a way to close it. Do this
-            // before reading inFlight() below. Every new request is then either counted there or sees the closer.
+            // An idle keep-alive connection blocks a server that has only one worker. Register a callback with which a
+            // new request can close the connection. Register it before reading inFlight(), so that a request starting
+            // right now is not missed.
             worker.setIdleCloser(() -> loop.executor().execute(() -> closeBlocking(endpoint)));
         }
         if (!pool.isEmpty()) {

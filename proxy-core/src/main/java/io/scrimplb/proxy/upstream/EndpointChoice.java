@@ -58,9 +58,8 @@ public final class EndpointChoice {
     }
 
     /**
-     * Returns whether the request should wait instead of being sent to {@code found} now. It should wait only if {@code
-     * found} has a known problem and a usable endpoint is expected soon. For example, an endpoint may just be
-     * temporarily full, paused, asleep or awaiting a health check.
+     * Returns whether to wait for a better endpoint than {@code found}. For example, {@code found} may be failing while
+     * a healthy endpoint is only briefly full or paused.
      */
     static boolean isWorthWaiting(Upstream among, Pick pick, Endpoint found) {
         if (found.fit()) {
@@ -97,9 +96,8 @@ public final class EndpointChoice {
     }
 
     /**
-     * Returns whether the request can be queued until the endpoint has had its first health check. This requires room
-     * in the queue, and a queue timeout that spans several of the loop's periodic timeout checks. If the health check
-     * has already been pending for half the queue timeout, it is not worth waiting for.
+     * Returns whether it is worth queuing the request until the endpoint's first health check finishes. The queue must
+     * have room, and the result must be likely to arrive before the queue timeout.
      */
     private static boolean isBeingChecked(Upstream among, Pick pick, Endpoint endpoint) {
         long patienceNanos = among.limits().maxWait().toNanos() / 2;
@@ -136,8 +134,7 @@ public final class EndpointChoice {
                 return true;
             }
         }
-        // Wait if the versions that may serve this request have no endpoints yet, since one may soon be announced. Also
-        // wait if an endpoint that we have not tried may become usable.
+        // Waiting can help if no suitable endpoint has been announced yet, or if an untried endpoint may recover.
         return among.endpoints().size() == otherVersions
                 || pick.tried() + unusable < among.endpoints().size();
     }

@@ -30,11 +30,9 @@ public final class EndpointTrials {
     private volatile Consumer<Endpoint> sleeperWanted = endpoint -> {};
 
     /**
-     * An endpoint that is suspected of failing and has yet to be examined. If the suspicion is that it {@linkplain
-     * EjectionReason#SILENT does not respond}, it will be probed. If the suspicion is that it returns too many errors,
-     * it will be compared with the other endpoints.
+     * An endpoint that seems to be failing and needs a closer look before we eject it.
      *
-     * @param suspicion the suspected fault
+     * @param suspicion what seems to be wrong, such as missing responses or too many errors
      */
     public record Case(Upstream upstream, Endpoint endpoint, EjectionReason suspicion) {}
 

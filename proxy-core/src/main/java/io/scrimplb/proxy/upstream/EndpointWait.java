@@ -27,9 +27,8 @@ final class EndpointWait {
     private boolean hadTurn;
 
     /**
-     * Whether the request has waited for a paused or sleeping endpoint. If so, a longer timeout and a higher limit on
-     * the queue length apply to it. The flag stays set after the endpoint resumes, so that the request does not time
-     * out while those ahead of it are being served.
+     * Whether the request has had to wait for a paused or sleeping application. Such requests may wait longer, and more
+     * of them may queue. This still applies after the application resumes, because clearing the backlog takes time.
      */
     private boolean held;
 
@@ -61,8 +60,7 @@ final class EndpointWait {
             sinceNanos = loop.now();
         }
         long sender = client == null ? 0 : ClientAddresses.network(client);
-        // Allow a longer queue if the wait should end soon, so that no requests are dropped. That is the case if an
-        // endpoint is only paused or asleep, or if a failover to another version is about to be confirmed.
+        // Allow a longer queue for waits that should end soon: a pause, a wake-up or a pending failover.
         boolean soon = held || among.balancer().awaitsConfirmation(loop.now());
         int places = Math.max(among.limits().maxWaiting(), soon ? QueueSpec.MAX_HELD : 0);
         RequestQueue.Waiter taken = among.queue().enter(loop, wakeUp, sender, place, places);
@@ -75,8 +73,8 @@ final class EndpointWait {
     }
 
     /**
-     * Returns whether the request has already waited in the queue and been released from it. If it needs an endpoint
-     * again, it may go ahead of the requests that are still queued.
+     * Returns whether the request has already been through the queue. If so, a retry may go ahead of the queued
+     * requests.
      */
     boolean hadTurn() {
         return hadTurn;

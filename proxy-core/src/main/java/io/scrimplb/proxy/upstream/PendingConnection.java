@@ -6,8 +6,8 @@ public interface PendingConnection {
     void abandon();
 
     /**
-     * Signals that this attempt has lost the race against a parallel attempt to another endpoint. By default it is
-     * abandoned, but an implementation may let it finish to learn whether its endpoint is reachable.
+     * Signals that another endpoint connected first. By default, this attempt is abandoned. An implementation may
+     * instead finish connecting, to learn whether the endpoint is reachable.
      */
     default void leave() {
         abandon();

@@ -30,8 +30,8 @@ public final class RequestQueue {
     private final AtomicLong arrivals = new AtomicLong();
 
     /**
-     * The number of the round now being served. So that a busy client cannot starve the others, each queued request is
-     * assigned to a round, and a client gets one request per round. A client's first request goes into the next round.
+     * For fairness, the queue is served in rounds, with one request per client in each round. This is the number of the
+     * current round.
      */
     private final AtomicLong served = new AtomicLong();
 

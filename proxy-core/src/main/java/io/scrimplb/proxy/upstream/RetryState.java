@@ -27,9 +27,9 @@ final class RetryState {
     }
 
     /**
-     * Returns whether the request may be sent to another endpoint. Each time an endpoint has received the request
-     * without responding, continuing costs one retry from the upstream's budget. This method takes that retry unless it
-     * is already reserved.
+     * Returns whether the request may be sent to another endpoint. If the last endpoint received it but did not
+     * respond, this uses up one retry from the application's budget. Repeated calls for the same failure cost nothing
+     * more.
      */
     boolean mayGoOn(Upstream among, long nowNanos) {
         return unanswered == paid || pay(among, unanswered, nowNanos);

@@ -189,9 +189,8 @@ public record Upstream(
     }
 
     /**
-     * Returns whether the proxy cannot predict which path an endpoint will really serve for a request. An endpoint may
-     * substitute another path, such as an index file, to which stricter access rules apply. The possible substitutes
-     * are unknown if there are no endpoints yet, or if an endpoint is a child load balancer.
+     * Returns true if we do not know the application's index and fallback files, such as {@code /index.php} for {@code
+     * /}. These files matter because they may have stricter access rules than the requested path.
      */
     public boolean hasUnknownSubstitutes() {
         return levelsBelow > 0 || endpoints.isEmpty();
@@ -249,9 +248,8 @@ public record Upstream(
     }
 
     /**
-     * Returns the reasons for not sending requests to {@code endpoint}, each with the time at which it arose. One
-     * possible reason is {@code WAITING}, meaning that the endpoint is on standby. It is omitted if requests have
-     * already failed over to the endpoint.
+     * Returns the reasons for not sending requests to {@code endpoint}, and since when each has applied. Being on
+     * standby is one such reason, except during a failover to this endpoint.
      */
     public Map<EndpointFact, Instant> facts(Endpoint endpoint) {
         Map<EndpointFact, Instant> facts = endpoint.state().health().facts();

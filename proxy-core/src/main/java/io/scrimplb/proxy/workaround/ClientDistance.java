@@ -53,14 +53,11 @@ public final class ClientDistance {
     }
 
     /**
-     * Records received data and updates the estimate of the client's latency.
-     *
-     * <p>A client cannot send more than its flow-control window until it gets a WINDOW_UPDATE from us. The time that it
-     * takes to do so is thus a measure of the round-trip time. The estimate is the shortest such time or {@code
-     * roundTripNanos}, whichever is smaller.
+     * Records received data and updates the latency estimate. A client can send at most one flow-control window per
+     * round trip, so its upload speed hints at its distance.
      *
      * @param windowBytes the client's remaining window after this data
-     * @param roundTripNanos a separate measurement of the connection's round-trip time, or 0 if unknown
+     * @param roundTripNanos the connection's measured round-trip time, or 0 if unknown
      */
     public void received(int bytes, int windowBytes, long roundTripNanos, long nowNanos) {
         roundBytes += bytes;

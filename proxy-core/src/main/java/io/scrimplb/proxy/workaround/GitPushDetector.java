@@ -15,9 +15,8 @@ import java.util.stream.Stream;
  */
 public final class GitPushDetector {
     /**
-     * The user agent of Debian 12's Git. The HTTP/2 bugs are in its libcurl, but Git does not report the libcurl
-     * version, so the Git version has to identify it. Only this exact version is asked to retry over HTTP/1.1, because
-     * other versions might fail instead of retrying.
+     * The user agent of Git on Debian 12. When we refuse HTTP/2, this version is known to retry over HTTP/1.1. Other
+     * versions might just fail, so the match must be exact.
      */
     private static final String AGENT = "git/2.39.5";
 

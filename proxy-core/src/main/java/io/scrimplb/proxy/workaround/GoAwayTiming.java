@@ -33,9 +33,10 @@ public final class GoAwayTiming {
     }
 
     /**
-     * Returns whether to send GOAWAY just before the next response. Chromium fails a request that starts just as a
-     * GOAWAY arrives. That is unlikely while a browser is waiting for exactly one response, so this method returns true
-     * in that case.
+     * Returns whether to send GOAWAY just before the next response.
+     *
+     * <p>Chromium fails a request that starts just as a GOAWAY arrives. We therefore pick a moment when the browser is
+     * waiting for its only response and is unlikely to send more.
      *
      * @param streams the number of open streams on the connection
      */
@@ -44,13 +45,10 @@ public final class GoAwayTiming {
     }
 
     /**
-     * Returns whether a closing connection must send its GOAWAY now. Some clients fail a request that starts just as a
-     * GOAWAY arrives, so the GOAWAY is delayed in two cases, each with a timeout.
+     * Returns whether to stop waiting for a safe moment and send the GOAWAY now.
      *
-     * <p>On a connection that has not been used yet, it is delayed until the first request arrives.
-     *
-     * <p>For a browser, it is delayed so that it can be sent just before a response. This timeout runs from the first
-     * call with {@code used} set, or from when the connection became idle if that is earlier.
+     * <p>Some clients fail a request that starts just as a GOAWAY arrives. A new connection therefore gets some time to
+     * send its first request. For browsers, we try to send the GOAWAY just before a response.
      *
      * @param used whether the connection has carried a request
      * @param idleNanos how long the connection has been idle, or 0 if a stream is open

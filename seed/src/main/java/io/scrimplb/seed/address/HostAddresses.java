@@ -211,11 +211,12 @@ public final class HostAddresses {
     }
 
     /**
-     * Sorts an interface's addresses so that its permanent address comes before any virtual IPs.
+     * Sorts an interface's addresses so that permanent ones come before virtual IPs.
      *
-     * <p>Virtual IPs are added later than the permanent address. Java lists IPv4 addresses newest first, so their order
-     * is reversed. Virtual IPv6 addresses carry the kernel's "deprecated" flag, so addresses with that flag go last.
+     * <p>For IPv4, the oldest address goes first, because virtual IPs are usually added later. For IPv6, virtual IPs
+     * are recognized by their "deprecated" flag.
      *
+     * @param listed the addresses as Java lists them, newest first
      * @param deprecated the deprecated IPv6 addresses, as 32 hex digits each
      */
     static List<InetAddress> ownFirst(List<InetAddress> listed, Set<String> deprecated) {

@@ -71,8 +71,7 @@ public final class AgentModule implements FeatureModule {
         var own = new OwnApplications(balancer);
         HostedApplications hosted = own.hosted();
         balancer.extend(own);
-        // Features receive cluster events in the order in which they were opened. Open these before
-        // balancer.placements(), because they must see each event before it does.
+        // These features must see cluster events before balancer.placements() does, so open them first.
         for (Feature feature : hosted.features()) {
             balancer.opening().before(balancer.placements(), feature);
         }

@@ -55,8 +55,8 @@ final class BackendApplications implements BackendCore.Applications, Announcer.A
         }
         backend.add(applications);
         backend.starting().before(Features.OTHERS, applications.hosted.tunnels());
-        // Start this feature last, because it connects the tunnels. They must refuse to forward to the admin server,
-        // whose address is known only after that server has started.
+        // Tunnels must refuse to forward traffic to the admin server, so they need its address. Start them last, when
+        // that address is known.
         backend.starting().last(applications);
         backend.leaving().before(backend.cluster(), applications);
     }

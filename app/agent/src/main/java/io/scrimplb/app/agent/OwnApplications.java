@@ -124,8 +124,8 @@ final class OwnApplications implements Announcer.Audience, MembershipEvents, Fea
         // that the other load balancers do not wait for one.
         joined.announce(none ? announcement.via(null, announcement.applications(), TunnelMode.OFF) : announcement);
         hadAny = hadAny || !announcement.applications().isEmpty();
-        // Also pass the announcement to the local registry, unless it says that this machine is leaving. That would
-        // withdraw routes which this load balancer needs until its last clients have been served.
+        // Update this load balancer's own routes too. Skip this during shutdown, because the remaining clients still
+        // need the old routes.
         if (hadAny && !announcement.leaving()) {
             // This load balancer reaches its own applications over loopback, so announce that address to its registry.
             // Passing TunnelMode.AUTO marks the address as valid only on this machine.

@@ -116,8 +116,8 @@ public final class DnsFeature implements Feature, OwnNameServers {
     }
 
     /**
-     * Returns whether this load balancer is ready for traffic on the virtual IP. If it runs a name server, the name
-     * server must be able to answer. The proxy must be ready too, unless this load balancer acts only as a name server.
+     * Returns whether this load balancer is ready for traffic on the virtual IP. Each service that it offers must be
+     * ready: the proxy, the name server, or both.
      */
     public boolean canServe() {
         boolean onlyDns = dns.server().isPresent() && !dns.handOut();
@@ -140,11 +140,9 @@ public final class DnsFeature implements Feature, OwnNameServers {
     }
 
     /**
-     * Removes this load balancer from DNS, and records when the resolvers' cached answers will expire so that shutdown
-     * can wait until then.
+     * Removes this load balancer from DNS, and records how long shutdown must wait for cached answers to expire.
      *
-     * <p>Call this while the load balancer still reports that it is ready. This method assumes that an unready load
-     * balancer is already out of DNS, and would record that no wait is needed.
+     * <p>Call this before marking the load balancer as not ready. Otherwise, shutdown skips the wait.
      */
     @Override
     public void leave() {
@@ -165,8 +163,8 @@ public final class DnsFeature implements Feature, OwnNameServers {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
-        // The DNS answers list the load balancers whose heartbeats we receive. The heartbeats stop when this process
-        // leaves the cluster, so freeze the answers first, or healthy load balancers would be dropped from them.
+        // Freeze the DNS answers before leaving the cluster. Once we stop receiving heartbeats, healthy load balancers
+        // will look dead to us.
         detach(false);
     }
 

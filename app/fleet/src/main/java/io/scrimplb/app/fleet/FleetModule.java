@@ -73,9 +73,8 @@ public final class FleetModule implements FeatureModule {
 
         balancer.starting().before(balancer.readiness(), orchestrator);
         balancer.leaving().first(orchestrator);
-        // On shutdown, withdraw our address from DNS before reporting "not ready". The DNS feature waits for resolvers'
-        // caches to expire only if the address is still published when it is withdrawn, and it publishes only the
-        // addresses of ready load balancers.
+        // Withdraw our address from DNS before reporting "not ready". Otherwise, shutdown skips the wait for DNS caches
+        // to expire.
         balancer.leaving().before(balancer.readiness(), dns);
         balancer.leaving().after(balancer.readiness(), virtualIp, Feature.onLeave(dns::awaitResolvers), tree);
         // Stop these features first. They hand the DNS entry and virtual IP to a replacement process, and that must

@@ -18,16 +18,16 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Shares the list of absent backends among the load balancers. A backend is absent if it has left the cluster while its
- * applications keep running and receiving requests. Thread-safe.
+ * Tells the other load balancers about absent backends. These backends have left the cluster, but their applications
+ * still serve requests. Thread-safe.
  *
- * <p>An absent backend cannot announce its applications to a load balancer that joins later. Without this list, that
- * load balancer would answer requests for those applications with 404, or send them to the wrong version.
+ * <p>An absent backend cannot announce itself. A newly joined load balancer needs this information to avoid answering
+ * 404 or choosing the wrong version.
  */
 public final class AwayBackends implements Feature, TableStorage<SavedBackend> {
     /**
-     * How often to replicate the list of absent backends. Sending it just once to a new load balancer would not be
-     * enough: the message could be lost, or a backend that has just died might not be on the list yet.
+     * How often to resend the list of absent backends. Resending makes up for lost messages and for backends that were
+     * added to the list late.
      */
     private static final Duration REPEAT = Duration.ofSeconds(5);
 
@@ -40,9 +40,8 @@ public final class AwayBackends implements Feature, TableStorage<SavedBackend> {
     public AwayBackends(
             RegistryAccess control, Peers peers, Roster roster, Codec<List<SavedBackend>> codec, Worker worker) {
         this.control = control;
-        // The replicated table needs a version number that changes whenever an entry does. The hash of the backend's
-        // address is enough, because nothing else can change once a backend has left. (The address changes when another
-        // load balancer supplies a verified one.)
+        // Load balancers compare a hash of each entry to find out what needs synchronizing. Hashing the address is
+        // enough, because nothing else changes after a backend has left.
         this.definition = TableDefinition.of(
                         "away-backends",
                         codec,

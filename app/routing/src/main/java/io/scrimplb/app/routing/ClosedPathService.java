@@ -33,20 +33,15 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Saves the {@linkplain ClosedPath closed paths} to disk and replicates them between load balancers. Thread-safe.
+ * Saves and replicates the list of protected routes; see {@link ClosedPath}. Thread-safe.
  *
- * <p>A closed path is a route with access filters, such as a password. It works normally while its application is
- * present. It is remembered so that, if the application goes missing, requests get a 503 instead of reaching an
- * unprotected application with a broader route.
+ * <p>Suppose that a password-protected application at {@code /admin} disappears. Thanks to this list, its requests get
+ * a 503 instead of reaching a public application at {@code /}.
  */
 public final class ClosedPathService implements Feature, TableStorage<ClosedPath> {
     /**
-     * Defines how closed paths are replicated between load balancers.
-     *
-     * <p>This load balancer may reject some of a peer's entries because of conflicts, so the two tables can differ
-     * permanently. To avoid fetching those entries over and over, a peer's table is fetched only when it has changed.
-     *
-     * <p>The codec uses lambdas so that the JSON binding is loaded lazily.
+     * Configures how load balancers share the list of protected routes. We fetch a peer's list only if it has changed
+     * since our last fetch. This avoids downloading entries again and again that we have already rejected.
      */
     private static final TableDefinition<ClosedPath> DEFINITION = TableDefinition.of(
                     "closed-paths",
@@ -143,8 +138,8 @@ public final class ClosedPathService implements Feature, TableStorage<ClosedPath
     }
 
     /**
-     * Migrates state from older Scrimp versions, which did not save closed paths (routes to block while their protected
-     * application is missing). If none were loaded, derives them from the saved backend announcements.
+     * Rebuilds the list of protected paths from saved backend announcements, because older Scrimp versions did not
+     * store this list. An existing list is left alone.
      *
      * <p>Call this after {@link #open} and before the control loop starts.
      */

@@ -103,8 +103,8 @@ public final class EndpointProblems {
     public static Problem unreachable(
             String application, String label, InetSocketAddress address, boolean here, boolean refused) {
         InetAddress host = address.getAddress();
-        // For a remote application, we advise checking its listen address. Omit that advice if the application is on
-        // this machine or behind a tunnel, since it is then reachable even if it listens only on loopback.
+        // For a local or tunnelled application, just report the closed port. The hint about listening only on 127.0.0.1
+        // is useful only for remote applications.
         if (here || TunnelAddress.is(host) || PortWatch.isLocal(host)) {
             return RoutingProblem.PORT_CLOSED.about(application, label);
         }

@@ -66,10 +66,10 @@ public final class PlacementAnswers implements MembershipEvents {
     }
 
     /**
-     * Unblocks an application's paths at the request of a member on which {@code scrimp remove} was run.
+     * Unblocks an application's paths after a member has run {@code scrimp remove}.
      *
-     * <p>The answer is sent only after the change has been saved to disk. Until then the member stays in {@code
-     * waiting}, so that a repeated request is ignored and cannot report success too early.
+     * <p>The answer is sent once the change is on disk. Repeated requests are ignored until then, to avoid reporting
+     * success too early.
      */
     private void reopen(Registry registry, Member member, Inquiry inquiry) {
         Optional<List<ClosedPath>> removals = registry.removals(member, inquiry.application());

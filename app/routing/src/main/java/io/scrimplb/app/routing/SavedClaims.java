@@ -13,8 +13,8 @@ import java.time.Duration;
  */
 public final class SavedClaims implements Feature {
     /**
-     * How long a write is delayed so that several changes can be saved together. The delay is shorter than a process's
-     * startup time, so a process that is started to replace this one finds the earlier changes in the file.
+     * The delay for batching changes into one write. It is short enough to save the changes before a replacement
+     * process can start up.
      */
     private static final Duration PAUSE = Duration.ofMillis(250);
 

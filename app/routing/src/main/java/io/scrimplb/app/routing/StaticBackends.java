@@ -171,9 +171,8 @@ public final class StaticBackends implements AutoCloseable {
         try {
             InetAddress[] all = lookup.resolve(name);
             failing.remove(name);
-            // If the name has both IPv4 and IPv6 addresses, use only the IP version that the resolver prefers, which is
-            // that of its first result. The other version may not work on this host, or the application may not listen
-            // on it.
+            // Use either IPv4 or IPv6, whichever the resolver lists first. This host or the application may not support
+            // both.
             boolean version6 = all[0] instanceof Inet6Address;
             return Arrays.stream(all)
                     .filter(address -> address instanceof Inet6Address == version6)
@@ -233,9 +232,8 @@ public final class StaticBackends implements AutoCloseable {
     }
 
     /**
-     * Converts definitions to applications, reusing the existing application object where a definition is unchanged.
-     * The old and new lists are compared in a single pass, so some chances for reuse may be missed unless both are
-     * sorted by name.
+     * Converts definitions to applications, reusing the objects for unchanged definitions. Reuse works best if the
+     * definitions are always sorted by name.
      */
     private List<StaticBackend> applications(
             List<ApplicationDefinition> backends, Function<ApplicationDefinition, StaticBackend> maker) {

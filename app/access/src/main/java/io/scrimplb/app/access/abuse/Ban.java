@@ -12,19 +12,17 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Records whether a network is banned, and until when. If a network is banned several times, the ban that ends last
- * wins. An unban cancels all bans issued before it. All times come from the {@link
- * io.scrimplb.app.core.peers.HybridClock}.
+ * The bans on one IP network. The network is blocked until its last ban expires or someone unbans it. Times come from
+ * the {@link io.scrimplb.app.core.peers.HybridClock}.
  *
- * <p>Bans and unbans can arrive from other load balancers out of order. A short ban is therefore stored even if an
- * older, longer ban covers it: an unban issued between the two may still arrive, and would leave only the short ban in
- * force.
+ * <p>Overlapping bans are kept apart, because news of an unban may arrive late. An unban issued at noon must cancel a
+ * ban from the morning, but not one from the afternoon.
  *
- * @param automatic whether the ban was caused by failed logins. A network can have both an automatic and a manual ban
- * @param terms the bans issued since the latest unban, oldest first. A ban is dropped if a newer one ends no earlier
- * @param keepSeconds when this record may be discarded. An unban is kept at least as long as the ban it cancelled, or
- *     an outdated load balancer could bring that ban back
- * @param liftedMillis the time of the latest unban; 0 if none is known
+ * @param automatic true for bans caused by failed logins. Manual bans have a separate record
+ * @param terms the bans issued since the last unban, oldest first. Redundant bans are omitted
+ * @param keepSeconds when this record may be deleted. It is kept after an unban, so that an outdated peer cannot bring
+ *     the ban back
+ * @param liftedMillis the time of the last unban, or 0 if none is known
  */
 public record Ban(Network network, boolean automatic, List<Term> terms, long keepSeconds, long liftedMillis) {
     /** The expiry time that marks a ban as permanent. */

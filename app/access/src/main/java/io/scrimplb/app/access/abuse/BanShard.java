@@ -15,9 +15,8 @@ import java.util.stream.Stream;
 /** One partition of the ban table, sorted by network and packed into a single array. Immutable. */
 final class BanShard implements TableStorage.Shard<Ban> {
     /**
-     * Maximum number of entries in a shard, including bans that have ended. A full shard takes 320 kB of memory and 540
-     * kB in a file. Recording unbans can raise the memory use to 440 kB. If a network has several overlapping bans,
-     * each extra ban adds 60 bytes.
+     * Maximum number of entries in a shard, including ended bans. A full shard typically takes 320 kB of memory and 540
+     * kB on disk.
      */
     static final int MAX_ENTRIES = 10_000;
 
@@ -27,9 +26,8 @@ final class BanShard implements TableStorage.Shard<Ban> {
     private final long[] words;
 
     /**
-     * Overflow storage for the few entries that do not fit into their fixed slot in {@code words}, because they record
-     * an unban or several overlapping bans. {@code extraOwners[i]} is the index of the entry that {@code extraWords[i]}
-     * belongs to; that array is sorted.
+     * Overflow storage for bans that are too long for their slot in {@code words}. For each element, {@code
+     * extraOwners} holds the index of the ban that it belongs to, in ascending order.
      */
     private final long[] extraWords;
 

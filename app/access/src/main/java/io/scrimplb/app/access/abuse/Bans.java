@@ -127,11 +127,10 @@ public final class Bans implements Feature {
     }
 
     /**
-     * Counts a failed login towards an automatic ban. Never blocks, and may be called from any thread.
+     * Counts a failed login towards an automatic ban. Thread-safe and non-blocking.
      *
-     * <p>Call this only for authentication that the operator configured. A ban applies to all sites. If tenants' logins
-     * counted, a malicious tenant could make them fail on purpose, and so lock its visitors out of everyone else's
-     * sites.
+     * <p>Call this only for logins that the operator configured. Otherwise, a malicious tenant could get its visitors
+     * banned from every site.
      *
      * @param client the client address as seen by the request's filters
      */

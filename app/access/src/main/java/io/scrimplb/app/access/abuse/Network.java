@@ -71,8 +71,8 @@ public record Network(long high, long low, int length) implements Comparable<Net
                     QuotedText.quote(text) + " is not an IP address or network, such as 203.0.113.7 or 2001:db8::/48");
         }
         try {
-            // Prefix lengths refer to the IPv6 form, in which an IPv4 address follows 96 fixed bits. Input such as
-            // ::ffff:1.2.3.4/64 would cut into those bits and yield an IPv6 network, so use a length of at least 96.
+            // IPv4 addresses are stored as ::ffff:a.b.c.d, so their prefix length must be at least 96. Anything
+            // shorter, as in ::ffff:1.2.3.4/64, covers IPv6 addresses too.
             return of(address.get(), address.get() instanceof Inet4Address ? Math.max(MAPPED_BITS, length) : length);
         } catch (IllegalArgumentException wide) {
             throw new IllegalArgumentException(text + " " + wide.getMessage(), wide);

@@ -40,11 +40,10 @@ public final class ConsoleDomain implements AutoCloseable {
             List.of(), List.of(), List.of(SessionResources.LOGIN), List.of(), List.of(), List.of(), Map.of());
 
     /**
-     * An internal request header that records which login configuration was in force when the request was filtered.
+     * An internal header that tells the console which login settings the proxy applied to a request.
      *
-     * <p>The console identifies users by headers such as {@code Remote-User}, and relies on the filters to strip forged
-     * copies. If a reload adds a new identity header, a request that passed the old filters could still carry a forged
-     * copy. The console therefore trusts these headers only if the recorded configuration is the current one.
+     * <p>The console trusts headers such as {@code Remote-User} only if those settings are still current. Before a
+     * reload, the proxy may not have been stripping forged values of that header.
      */
     private static final String GUARDED = "x-scrimp-login";
 

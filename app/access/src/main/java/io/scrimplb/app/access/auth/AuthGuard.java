@@ -148,9 +148,8 @@ record AuthGuard(AuthGuardSpec spec, List<HeaderEdit> forged, List<Answering> an
     }
 
     /**
-     * Returns false. When another application rewrites a request to one of this application's paths, the other
-     * application's filters run first. They may have added genuine identity headers, which this filter would remove as
-     * forged.
+     * Another application may log a user in, add identity headers, and then rewrite the request to our path. Those
+     * headers are genuine, so this filter must not strip them.
      */
     @Override
     public boolean appliesToRewrittenRequests() {

@@ -53,8 +53,8 @@ final class ForwardLogin implements Login {
     private static final String SET_COOKIE = "Set-Cookie";
 
     /**
-     * The user's name is taken from the auth service's response, from a header whose name ends with one of these
-     * suffixes, such as {@code Remote-User}. Earlier suffixes are preferred.
+     * Suffixes for finding the user name header in the auth service's response, best first. For example, "user" matches
+     * {@code Remote-User}.
      */
     private static final List<String> USER_SUFFIXES = List.of("user", "username", "login", "user-id", "uid", "email");
 
@@ -106,9 +106,8 @@ final class ForwardLogin implements Login {
             return DOT_SEGMENT;
         }
 
-        // Build the request that asks the auth service whether to admit the client. If the service is reached by
-        // address, forbid the request to pass through a load balancer, which could overwrite X-Forwarded-Host or
-        // misroute it.
+        // Ask the auth service whether to admit the client. A configured service URL must not point at one of our load
+        // balancers, which could misroute the request or overwrite X-Forwarded-Host.
         var question = new Subrequest(
                 upstream,
                 target,
@@ -146,8 +145,8 @@ final class ForwardLogin implements Login {
             passOn(cookies, request);
             return null;
         }
-        // The same ForwardRequest was built earlier to call the auth service. It was not kept during the wait, because
-        // it holds a copy of the headers that the memory budget does not count.
+        // A ForwardRequest copies all the headers, and the memory budget does not count that copy. We therefore build
+        // it again here, rather than keep it while waiting for the auth service.
         ForwardRequest asked = ForwardRequest.of(ParsedRequest.of(request));
         if (answer.status() == 401 && service.signIn().isPresent() && asked.opensPage()) {
             String back = URLEncoder.encode(asked.url(), StandardCharsets.ISO_8859_1);
@@ -197,9 +196,8 @@ final class ForwardLogin implements Login {
         if (cookies.isEmpty()) {
             return;
         }
-        // Response stages run in the order in which they are added. rewrite() adds the stage that adjusts the
-        // application's cookies after a URL rewrite. Call it before adding our stage, so that the auth service's
-        // cookies are not adjusted too.
+        // Response stages run in the order of registration. Register URL rewriting first, so that it cannot alter the
+        // cookies added below.
         var unused = ParsedRequest.of(request).rewrite();
         request.addStage(response -> {
             cookies.forEach(cookie -> response.edit(HeaderEdit.add(SET_COOKIE, cookie.value())));

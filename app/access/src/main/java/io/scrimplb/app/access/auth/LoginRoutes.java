@@ -8,11 +8,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Adds routes for the URLs that a login needs, such as an OIDC callback; see {@link Login#ownPaths}.
- *
- * <p>These URLs are answered by the protected application's {@link AuthGuard} filter, so they must be routed to that
- * application. Its own routes may not cover them, for example if it serves only {@code /shop}. Without the added
- * routes, the callback would match no route or go to another application.
+ * Adds routes for the URLs that a login needs. For example, the OIDC callback of an application at {@code /shop} lies
+ * outside {@code /shop}. An extra route takes the callback to that application's {@link AuthGuard}.
  */
 final class LoginRoutes {
 

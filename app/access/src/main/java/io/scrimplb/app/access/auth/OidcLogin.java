@@ -179,11 +179,10 @@ final class OidcLogin implements Login {
     }
 
     /**
-     * Decrypts the login attempt in the {@code state} parameter. Returns null if it is invalid or expired.
+     * Decrypts the login attempt in the {@code state} parameter. Returns null for an invalid or expired attempt.
      *
-     * <p>Decryption requires a secret that was stored in a browser cookie when the login began. The first characters of
-     * {@code state} say which cookie. Only that one is tried, so an attacker cannot waste CPU time by sending many
-     * cookies.
+     * <p>Decryption needs a secret from a browser cookie, identified by the start of {@code state}. Trying only that
+     * cookie keeps attackers from wasting CPU time with many cookies.
      */
     private @Nullable LoginAttempt attempt(String state, BrowserRequest browser, SessionKeys keys) {
         if (state.length() <= BROWSER_NAME_CHARS) {

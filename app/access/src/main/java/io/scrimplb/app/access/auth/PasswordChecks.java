@@ -53,9 +53,8 @@ public final class PasswordChecks implements AutoCloseable {
     private static final long MAX_WAIT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     /**
-     * Caps the measured duration of one bcrypt hash. The worker limits its CPU use by sleeping in proportion to that
-     * duration. If the process is suspended during a hash, the hash appears very slow, and without the cap the worker
-     * could sleep until all queued requests time out.
+     * The most time that one bcrypt hash can count against the CPU budget. Without this cap, suspending the process
+     * during a hash could block logins long afterwards.
      */
     private static final long MAX_CHARGE_NANOS = MAX_WAIT_NANOS / SHARE;
 
@@ -71,18 +70,17 @@ public final class PasswordChecks implements AutoCloseable {
     static final int MAX_NEW_HASHES = 8;
 
     /**
-     * The cache key of a successful login: a keyed hash of all inputs to the password check, plus the client's address.
-     *
-     * <p>A cache hit is answered at once, without running bcrypt. If the key lacked the address, an attacker anywhere
-     * could try passwords at high speed and watch for a hit on the real user's entry.
+     * A keyed hash that identifies a successful login in the cache. It covers the client's address as well as the
+     * password. An attacker at another address thus never gets a cache hit, and every guess costs a slow password
+     * check.
      */
     record Fingerprint(long high, long low) {}
 
     /**
      * A password submitted by a client.
      *
-     * @param hash the stored hash to check the password against. If the user does not exist, the login always fails,
-     *     but another user's hash is checked anyway so that the response time does not reveal which users exist
+     * @param hash the stored password hash. For an unknown user, another user's hash serves as a decoy against timing
+     *     attacks. Such a login always fails
      */
     record Guess(
             AuthSpec rule,

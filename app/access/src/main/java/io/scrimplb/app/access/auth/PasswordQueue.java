@@ -43,15 +43,14 @@ final class PasswordQueue<T> {
     private final Map<Client, Integer> strikes = new LinkedHashMap<>();
 
     /**
-     * The tenant that has used the least hashing time is served first, so a newcomer that started at zero could
-     * monopolize the queue. To prevent this, a tenant's total is raised to at least this value when it queues an
-     * attempt. The value is the total of the most recently served tenant.
+     * The hashing time used so far by the tenant that was served last. The queue favors tenants with low usage, so new
+     * tenants start at this value. Starting at zero could let them monopolize the queue.
      */
     private long floorNanos;
 
     /**
-     * Counts a login attempt, and returns whether the client is still below its limit of queued attempts. The attempt
-     * counts even if the result is false. Clients with higher counts are served later.
+     * Returns whether the client may queue another login attempt. Every call lowers the client's priority, even if the
+     * attempt is refused.
      *
      * @param client the client's address, or its network for IPv6
      */

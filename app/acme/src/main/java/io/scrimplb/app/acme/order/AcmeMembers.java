@@ -109,12 +109,10 @@ final class AcmeMembers {
     }
 
     /**
-     * Returns the leader, which is the load balancer that orders certificates for the cluster. Load balancers that use
-     * automatic certificates say so in a hello message, and the oldest of them is the leader. During a network
-     * partition, each side has its own leader.
+     * Returns the load balancer that orders the cluster's certificates. This is the oldest one with automatic
+     * certificates enabled. During a network partition, each side has its own leader.
      *
-     * @return the leader's ID, or empty if it cannot be determined yet, because the member list or an older load
-     *     balancer's hello message is still awaited
+     * @return the leader's ID, or empty while we are still learning about our peers
      */
     Optional<String> leader(Instant now) {
         for (Member member : order) {

@@ -166,8 +166,8 @@ final class AcmeOrder {
                 throw e;
             }
         } catch (AcmeServerException e) {
-            // We hold a key for the host only if the order got as far as the signing request. The CA may then have
-            // issued the certificate despite the error, so the next attempt should resume this order.
+            // If we have a private key for this host, we got as far as requesting the certificate. The CA may have
+            // issued it despite the error, so resume the same order next time.
             throw OrderFailure.of(e, context.now()).resumable(keys.contains(host));
         } catch (AcmeException | AcmeLazyLoadingException | AcmeProtocolException | IOException e) {
             LOG.debug("an order for {} stopped", host, e);
@@ -266,8 +266,8 @@ final class AcmeOrder {
                 return certificate;
             }
         }
-        // We have not obtained a usable certificate. The order's status can still be VALID, if another load balancer
-        // completed it, but then only that load balancer has the private key.
+        // Even a VALID order is a failure at this point. Another load balancer completed the order, so we lack the
+        // private key.
         String why =
                 order.getError().map(OrderFailure::text).orElse("the order ended with status " + order.getStatus());
         throw OrderFailure.authority(why)

@@ -116,8 +116,8 @@ public final class AcmeService implements Feature {
         publisher.refresh();
         // Publish the problems that affect the whole ACME service, such as a failure to save its state.
         context.addProblems(problems);
-        // At startup, this load balancer waits for its peers' certificates before it reports itself ready. Handle
-        // membership changes synchronously, so that the wait cannot end before a newly joined peer has been noticed.
+        // Handle membership changes synchronously. Otherwise, startup could miss a new peer and finish without waiting
+        // for its certificates.
         peers.watch(Runnable::run, this::viewChanged);
         sharing.open(this::checkForOther);
     }
@@ -245,9 +245,8 @@ public final class AcmeService implements Feature {
     }
 
     /**
-     * Updates whether startup must keep waiting for certificates from other load balancers. Ending the wait lets this
-     * load balancer report that it is ready, so the certificates received so far are installed before the wait is
-     * ended.
+     * Decides whether startup must keep waiting for the peers' certificates. Received certificates are installed first,
+     * so that they are in use by the time we report ready.
      */
     private void updateAwaited() {
         boolean viewed = !state.members().self().isEmpty();

@@ -100,9 +100,8 @@ final class AcmeState {
     }
 
     /**
-     * Returns the current time, truncated to milliseconds, the precision with which load balancers exchange times. A
-     * failed certificate order is identified by its timestamp. If ours were more precise, the copy that a peer sends
-     * back would not match, and would count as a second failure.
+     * Returns the current time in whole milliseconds, the precision used between load balancers. Failed orders are
+     * identified by timestamp, so extra precision could make one failure count twice.
      */
     Instant now() {
         return clock.instant().truncatedTo(ChronoUnit.MILLIS);
@@ -155,11 +154,10 @@ final class AcmeState {
     }
 
     /**
-     * Switches to the given ACME account if we have none, or if it is older than ours. Preferring the oldest makes all
-     * load balancers settle on the same account. The candidate is ignored if the CA has told us that it no longer knows
-     * that account.
+     * Adopts the given ACME account if it is the oldest so far. This makes all load balancers settle on one account.
+     * Accounts that the CA no longer knows are ignored.
      *
-     * @return whether we switched to the account
+     * @return whether the account was adopted
      */
     boolean add(AcmeAccount candidate) {
         if (ledger.isLost(candidate) || (account != null && AcmeAccount.BETTER.compare(candidate, account) <= 0)) {

@@ -127,8 +127,8 @@ final class ActiveChallenges {
         Set<SharedChallenge> all = new LinkedHashSet<>(own);
         byMember.values().forEach(challenges -> all.addAll(challenges.challenges()));
         orphans.values().removeIf(orphan -> clock.instant().isAfter(orphan.until()));
-        // Add the challenges of peers that have left the cluster, since the CA may still validate them. Skip hosts for
-        // which a current member has a challenge, because the proxy accepts only one TLS-ALPN-01 challenge per host.
+        // Keep answering the ACME challenges of load balancers that have left, because the CA may still check them.
+        // TLS-ALPN-01 allows only one challenge per host, so the challenges of current members take priority.
         Set<String> hosts = all.stream().map(SharedChallenge::host).collect(Collectors.toSet());
         orphans.values().stream()
                 .map(Orphan::challenge)
@@ -171,9 +171,8 @@ final class ActiveChallenges {
     }
 
     /**
-     * Completes the futures whose wait is over. A peer waits until this load balancer serves the peer's challenges, and
-     * a local certificate order waits until all load balancers serve its challenge. Call this whenever a load balancer
-     * starts serving a challenge, or leaves the cluster and so need not be waited for.
+     * Notifies waiting peers and certificate orders once their challenges are being served. Call this whenever a load
+     * balancer starts serving a challenge or leaves the cluster.
      */
     void completeWaiting() {
         byMember.forEach((member, listing) -> {

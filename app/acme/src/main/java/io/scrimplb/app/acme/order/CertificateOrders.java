@@ -177,8 +177,8 @@ final class CertificateOrders {
     private void run(String host, AcmeOrder order, AcmeWorkers.BlockingTask task) {
         try {
             IssuedCertificate certificate = order.run();
-            // Another load balancer may have taken over the ordering while this order ran. The certificate is valid
-            // regardless, so keep it.
+            // Another load balancer may have taken over ordering certificates while this order ran. Keep our
+            // certificate anyway, since it is perfectly valid.
             workers.events().execute(() -> {
                 running.remove(host, task);
                 issued(certificate);

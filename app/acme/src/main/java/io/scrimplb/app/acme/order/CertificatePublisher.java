@@ -99,12 +99,10 @@ final class CertificatePublisher {
     }
 
     /**
-     * Returns whether the proxy should use the ACME certificate that was issued for exactly this host.
+     * Returns whether to serve the host's ACME certificate. A certificate that is expired or no longer renewed is a
+     * last resort: any valid wildcard or certificate file is preferred.
      *
-     * <p>If neither a certificate file nor a wildcard ACME certificate covers the host, there is no alternative, so the
-     * answer is yes. Otherwise the certificate is used only if it is both valid and {@code wanted}.
-     *
-     * @param wanted whether automatic renewal is still enabled for the certificate
+     * @param wanted whether the certificate is still renewed automatically
      * @param files the host names covered by valid certificate files
      * @param valid the hosts that have a valid ACME certificate
      */

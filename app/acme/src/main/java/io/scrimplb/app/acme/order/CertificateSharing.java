@@ -160,10 +160,7 @@ final class CertificateSharing {
         tick();
     }
 
-    /**
-     * Sends the periodic hello messages that are due. Also resumes any certificate order that was waiting for peers to
-     * confirm a challenge, once each of those peers has confirmed or timed out.
-     */
+    /** Sends the periodic hello messages, and resumes certificate orders that have finished waiting for peers. */
     void tick() {
         for (String id : state.members().dueForHello(state.now())) {
             // An unanswered hello is normally resent. Do not resend it to a peer that seems to have automatic

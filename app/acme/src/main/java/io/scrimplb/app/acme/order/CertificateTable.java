@@ -24,13 +24,12 @@ import org.slf4j.LoggerFactory;
  */
 final class CertificateTable implements TableStorage<CertificateTable.Entry> {
     /**
-     * The kinds of entries. They are fetched from a peer in this order.
+     * The kinds of data that load balancers copy from each other, in the order of transfer.
      *
-     * <p>{@code LEDGER} precedes {@code ACCOUNT}, because the ledger records whether the CA still accepts the account.
+     * <p>{@code LEDGER} precedes {@code ACCOUNT}, so that we already know which accounts are invalid.
      *
-     * <p>{@code CERTIFICATE} precedes {@code HOST_RECORD}, which is one host's order history. After a successful order,
-     * that history blocks further orders for a while. If it arrived first, the load balancer would have no certificate
-     * and be unable to order one.
+     * <p>{@code CERTIFICATE} precedes {@code HOST_RECORD}, the host's order history. Otherwise, an interrupted transfer
+     * could leave us without a certificate, yet believing that no order is needed.
      */
     enum Kind {
         /** The history of certificate orders across all hosts, such as the times of recent orders. */

@@ -6,16 +6,14 @@ import java.util.function.LongSupplier;
 /** Decides how long a starting load balancer waits to receive certificates from its peers. Thread-safe. */
 final class CertificateWait {
     /**
-     * How long a starting load balancer normally waits to receive certificates from its peers. It may initially be cut
-     * off from them, so the timeout allows for finding them and merging into one cluster. If it gave up too early, it
-     * would serve its clients a self-signed certificate.
+     * How long startup normally waits for the peers' certificates, including the time to find the peers. Giving up too
+     * early means serving a self-signed certificate.
      */
     private static final Duration LIMIT = AcmeMembers.SYNC_TIMEOUT;
 
     /**
-     * The timeout for receiving certificates from peers after {@code shorten} has been called. One such case is a start
-     * with {@code --replace}, where the old process waits only a limited time for this one to become ready. This
-     * timeout must be shorter than that time.
+     * How long to wait for the peers' certificates when startup must be quick, as with {@code --replace}. This must be
+     * shorter than the timeout for taking over from the old process.
      */
     private static final Duration SHORT_LIMIT = Duration.ofSeconds(10);
 
@@ -52,12 +50,8 @@ final class CertificateWait {
     }
 
     /**
-     * Records a change in cluster membership. A newly joined load balancer may have certificates to share. Unless it
-     * times out, the wait for certificates therefore lasts at least until the caller has processed the change and
-     * called {@link #viewHandled}.
-     *
-     * <p>The first call, which means that this load balancer has joined the cluster, restarts the timeout. So does the
-     * first call that reports another load balancer, unless the wait has been cut short with {@code shorten}.
+     * Records that a member has joined or left. A new peer may have certificates for us, so startup keeps waiting until
+     * {@link #viewHandled} is called or time runs out.
      */
     synchronized void viewChanged(boolean hasAnother) {
         if (!joined || (hasAnother && !metAnother && !shortened)) {
@@ -69,8 +63,8 @@ final class CertificateWait {
     }
 
     /**
-     * Records that a cluster membership change has been processed. First call {@link #awaiting} to say whether the new
-     * members may send certificates. Otherwise the wait could end before those arrive.
+     * Records that a membership change has been processed, which may end the startup wait for certificates. Call {@link
+     * #awaiting} first, so that startup also waits for the certificates of new members.
      */
     synchronized void viewHandled() {
         unhandledViews--;

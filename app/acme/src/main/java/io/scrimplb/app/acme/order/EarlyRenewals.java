@@ -20,8 +20,8 @@ final class EarlyRenewals {
     static final Duration LEAST_AGE = Duration.ofDays(2);
 
     /**
-     * An operator may renew a certificate once {@code 1/AGE_PART} of its lifetime has passed, even if it is younger
-     * than {@code LEAST_AGE}. This matters only for short-lived certificates.
+     * A short-lived certificate need not be two days old to be renewed manually. A third of its lifetime is enough,
+     * such as one day for a three-day certificate.
      */
     private static final int AGE_PART = 3;
 
@@ -42,8 +42,8 @@ final class EarlyRenewals {
         }
         Instant now = state.now();
         Optional<Instant> earliest = state.certificates().certificate(host).map(EarlyRenewals::earliest);
-        // CAs limit how many certificates they issue per name, so refuse to renew one that was issued recently. If a
-        // renewal has already been attempted and failed, however, let the operator retry it.
+        // To respect the CA's rate limits, refuse to renew a recently issued certificate. Retrying a failed renewal is
+        // still allowed.
         if (earliest.filter(now::isBefore).isPresent()
                 && state.ledger().host(host).streak() == 0) {
             return new RenewalReply(

@@ -65,11 +65,10 @@ record HostRecord(
     }
 
     /**
-     * Returns the timestamp for an update of this record, normally the current time.
+     * Returns the timestamp for an update, normally the current time.
      *
-     * <p>When load balancers merge their copies, the later timestamp wins. The previous timestamp may come from a clock
-     * that is slightly ahead of ours. In that case, the result is that timestamp plus 1 ms, so that the update is not
-     * lost.
+     * <p>The previous update may come from a load balancer whose clock is slightly ahead. We then use its timestamp
+     * plus 1 ms, so that our update still counts as newer.
      */
     private Instant nextUpdate(Instant now) {
         return now.isAfter(updated) || updated.isAfter(now.plus(OrderLedger.FUTURE)) ? now : updated.plusMillis(1);
@@ -135,10 +134,10 @@ record HostRecord(
     }
 
     /**
-     * Returns a copy that allows the next attempt sooner, because an operator has asked for the certificate. Only our
-     * own backoff is shortened, not a delay imposed by the CA.
+     * Returns a copy with a shorter backoff, because an operator has asked for the certificate. Delays imposed by the
+     * CA still apply.
      *
-     * @param rest the length to which the backoff is shortened, measured from this record's last update
+     * @param rest the new backoff, measured from this record's last update
      */
     HostRecord requested(Duration rest, Instant now) {
         Instant earliest = updated.plus(rest).isAfter(now) ? updated.plus(rest) : now;

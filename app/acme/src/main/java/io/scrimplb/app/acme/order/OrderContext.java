@@ -111,8 +111,8 @@ final class OrderContext {
      * @throws OrderFailure if a load balancer does not confirm in time
      */
     void show(SharedChallenge challenge) throws OrderFailure, InterruptedException {
-        // Completes when all load balancers are serving the challenge. ActiveChallenges keeps this future until it is
-        // done, so the finally block cancels it to avoid a leak.
+        // Completes once all load balancers serve the challenge. If we stop waiting, we must cancel this future, or
+        // ActiveChallenges keeps it in memory.
         CompletableFuture<Void> everywhere = new CompletableFuture<>();
         try {
             long revision = workers.call(() -> {

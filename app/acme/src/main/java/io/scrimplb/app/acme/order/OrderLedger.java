@@ -39,8 +39,8 @@ final class OrderLedger {
     private static final Duration LONGEST_AUTHORITY_PAUSE = Duration.ofHours(3);
 
     /**
-     * The longest plausible pause in ordering certificates for all hosts: the maximum backoff, plus an hour for jitter
-     * and clock skew. A pause that ends later must have been computed with a wrong clock, and is ignored.
+     * The longest plausible pause in certificate ordering, including an hour for jitter and clock skew. Longer pauses
+     * come from a wrong clock and are ignored.
      */
     private static final Duration LONGEST_PAUSE_FOR_ALL = LONGEST_AUTHORITY_PAUSE.plusHours(1);
 
@@ -59,8 +59,8 @@ final class OrderLedger {
     private static final Duration REQUESTED_PAUSE = Duration.ofMinutes(1);
 
     /**
-     * After a certificate is issued, further orders for the same host are blocked for at most this long. Without the
-     * block, a CA whose certificates are immediately due for renewal would receive an endless series of orders.
+     * The longest cooldown for a host after a successful order. The cooldown prevents endless orders if new
+     * certificates are immediately due for renewal.
      */
     private static final Duration LONGEST_REST = Duration.ofDays(1);
 
@@ -134,8 +134,10 @@ final class OrderLedger {
         }
 
         /**
-         * Merges this record with another load balancer's copy, combining their lists of lost accounts. The other
-         * copy's pause in ordering is adopted if it ends after ours but no later than {@code latest}.
+         * Merges this state with another load balancer's. If either has paused certificate orders, the result uses the
+         * later end time.
+         *
+         * @param latest the latest plausible end of a pause. Any later time from the other load balancer is ignored
          */
         AllHosts merged(AllHosts other, Instant latest) {
             List<String> more = new ArrayList<>(lostAccounts);
@@ -144,8 +146,7 @@ final class OrderLedger {
                     .forEach(more::add);
             boolean later = other.notBefore.isAfter(notBefore) && !other.notBefore.isAfter(latest);
             AllHosts paused = later ? other : this;
-            // Do not evict our own lost accounts from a full list to make room for the peer's. Two load balancers with
-            // different full lists would keep swapping entries, and each swap would trigger another message.
+            // If our list is full, ignore the peer's entries. Otherwise, two load balancers could swap entries forever.
             return new AllHosts(
                     paused.notBefore,
                     paused.streak,
@@ -272,9 +273,8 @@ final class OrderLedger {
         if (!failure.isForAllHosts()) {
             all = all.recovered();
         } else if (!pauseForAll(now).isAfter(now)) {
-            // This kind of failure affects every host, so pause all ordering for our usual backoff time. The CA's
-            // Retry-After can shorten this pause but cannot extend it, because a long Retry-After may be meant only for
-            // the host that failed.
+            // This kind of failure affects every host, so pause all certificate orders. Follow the CA's Retry-After
+            // only if it is shorter than our own backoff. A longer delay may be meant for just this host.
             Instant until = now.plus(pause(failure.kind(), all.streak(), all.refusals(), chance));
             Instant asked = failure.notBefore().orElse(until);
             all = all.paused(failure.kind(), asked.isBefore(until) && asked.isAfter(now) ? asked : until);

@@ -18,14 +18,11 @@ import java.util.Set;
 import java.util.concurrent.TimeoutException;
 
 /**
- * Checks that a host name points to this cluster, before ordering a certificate. This avoids failed validations, which
+ * Checks that a host name points to this cluster before we order a certificate. This avoids failed validations, which
  * count toward the CA's rate limits. May block for several seconds. Thread-safe.
  *
- * <p>The HTTP check fetches the challenge, just as the CA will.
- *
- * <p>The DNS check examines all addresses of the host, because the CA may pick any of them. Each must belong to a load
- * balancer, or plausibly to a CDN or NAT gateway in front of one. A NAT gateway is plausible if no load balancer has a
- * public address of the same IP version.
+ * <p>The HTTP check fetches the challenge, just as the CA will. The DNS check covers every address, because the CA may
+ * pick any. Each address must plausibly lead to a load balancer, either directly or through a CDN or NAT gateway.
  */
 final class PreflightCheck {
     enum Outcome {
@@ -146,9 +143,8 @@ final class PreflightCheck {
                 Optional.of("another server answers at http://" + host + " (" + result.detail()
                         + "); point the domain to this load balancer, or set acme.check to false to order without"
                         + " this check");
-            // Our test request got no answer. That proves a fault only if the name resolves to the load balancers' own
-            // addresses. Any other address may belong to a NAT router, which the CA can often reach from outside even
-            // though we cannot from inside.
+            // Our test request got no answer. Report this only if the domain points directly at our load balancers.
+            // Behind a NAT, the public address may be unreachable for us but still work for the CA.
             case NOBODY ->
                 own.containsAll(resolved)
                         ? Optional.of("http://" + host + " cannot be reached: " + result.detail()
@@ -165,8 +161,8 @@ final class PreflightCheck {
      * @param own the addresses of the load balancers
      */
     static boolean mayBeProxied(Collection<InetAddress> resolved, Set<InetAddress> own) {
-        // An unfamiliar address could still be our own NAT gateway. Rule that out for the first address, which is the
-        // one that the HTTP check connects to.
+        // Suspect a CDN only if we have a public address and the name points elsewhere. If all our addresses are
+        // private, the name may simply point to our NAT gateway.
         return resolved.stream().noneMatch(own::contains)
                 && resolved.stream().limit(1).anyMatch(first -> isForeign(first, own));
     }

@@ -33,8 +33,7 @@ record ProviderSolver(ChallengeDns dns) implements DnsSolver {
                 try {
                     dns.remove(record);
                 } catch (IOException e) {
-                    // Warn about a leftover record only if we added it successfully. If adding it failed, the operator
-                    // has already been told about the trouble with the provider.
+                    // Skip the warning if adding the record failed too, because that error has already been reported.
                     if (!refused) {
                         LOG.warn(
                                 "the TXT record {} cannot be removed; delete it manually at your DNS provider. The error was: {}",

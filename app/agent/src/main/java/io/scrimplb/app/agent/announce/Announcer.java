@@ -76,8 +76,8 @@ public final class Announcer implements Feature, MembershipEvents {
     private final ApplicationProbe probe;
 
     /**
-     * An application may have several possible listening addresses, and the first is assumed by default. This map
-     * records those that were found at another address. The keys combine name and port, as in {@code blog/8081}.
+     * The addresses of applications that are not listening on their default address. Keyed by name and port, such as
+     * {@code blog/8081}.
      */
     private Map<String, InetAddress> unusual = Map.of();
 
@@ -295,8 +295,8 @@ public final class Announcer implements Feature, MembershipEvents {
     }
 
     /**
-     * Records the addresses on which the applications were found to be listening. A load balancer on this machine needs
-     * them if it connects without a tunnel, so in that case a change triggers a new announcement.
+     * Records the address on which each application is listening. If an address has changed and the load balancers
+     * connect to it directly, we announce the change.
      */
     synchronized void listenAt(Map<Application, InetSocketAddress> places) {
         Map<String, InetAddress> next = new HashMap<>(unusual);

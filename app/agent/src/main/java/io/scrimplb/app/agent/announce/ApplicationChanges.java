@@ -198,10 +198,8 @@ public final class ApplicationChanges implements MembershipEvents {
     }
 
     /**
-     * Returns an application's file so that an API client can read or replace the text.
-     *
-     * <p>A file that does not parse as this application's definition could contain anything, including secrets. It is
-     * therefore returned only to local users who have access to the admin API's Unix socket.
+     * Returns an application's file for editing through the API. An invalid file could contain secrets, so it is
+     * available only through the admin Unix socket.
      *
      * @param atSocket whether the client is connected through the Unix socket
      */
@@ -247,9 +245,8 @@ public final class ApplicationChanges implements MembershipEvents {
             }
             ApplicationFile before = valid(present.get(), name);
             ApplicationFile after = before.with(flag, settings);
-            // The edited file may have to move into the state directory, where definitions may serve paths outside
-            // allowed-dirs. Allow that only if this edit replaces every path in the old definition. Otherwise the move
-            // could activate a forbidden path that someone else had written into the file.
+            // Moving the definition to the state directory exempts its paths from allowed-dirs. Do not grant this
+            // exemption to paths left over from the old file, which a less trusted user may have written.
             boolean mayMove = before.endpoints(name).stream().noneMatch(one -> keepsPath(one, flag));
             return checked(new Change(
                     name, before, mayMove ? files.directories().privateIfNecessary(after, name) : after, setsTarget));
@@ -261,9 +258,8 @@ public final class ApplicationChanges implements MembershipEvents {
     }
 
     /**
-     * Returns whether the endpoint names a directory or Unix socket that it would still name after the edit. An edit
-     * without a new target keeps all such paths. A new target replaces the directory or socket being served, but not
-     * the php-fpm socket, which is a separate setting.
+     * Returns whether the edited definition will still use a directory or Unix socket from the old one. For example, a
+     * PHP site keeps its php-fpm socket when it moves to a new directory.
      */
     private static boolean keepsPath(ApplicationDefinition endpoint, ApplicationFlag flag) {
         return endpoint.local()
@@ -358,9 +354,8 @@ public final class ApplicationChanges implements MembershipEvents {
                 }
             }
             Placement served = ask(Inquiry.Question.SERVING, named);
-            // A target (such as a port) set by "scrimp deploy" overrides the one in the file. If the user has just
-            // given a new target, discard that override so that the new one takes effect. Do this last, because it
-            // cannot be rolled back.
+            // If the user sets a new port or other target, discard the one set by an earlier "scrimp deploy". Do this
+            // last, because it cannot be undone.
             List<String> ofDeploy = change.setsTarget()
                     ? deploys.returnToDefinition(named.name()).join()
                     : List.of();
@@ -539,9 +534,8 @@ public final class ApplicationChanges implements MembershipEvents {
             if (canAskAbout(name)) {
                 Placement answer =
                         ask(Inquiry.Question.REMOVING, Application.named(name).closed(0));
-                // In two cases, 'scrimp remove' only lifts a restriction on the load balancers, and no file needs
-                // editing. Either the application is already gone but its URL paths are still blocked, or some
-                // endpoints get no requests because their filters differ from the application's.
+                // Sometimes 'scrimp remove' only has to unblock URLs, without editing a file. For example, a protected
+                // application's URLs stay blocked after the user deletes its file by hand.
                 if (!answer.takesAway().isEmpty() && (definition.isEmpty() || answer.letsIn())) {
                     return Optional.of(new Removal(effects(answer), answer.letsIn(), Optional.empty()));
                 }
@@ -585,9 +579,8 @@ public final class ApplicationChanges implements MembershipEvents {
             }
             Effects effects = effects(ask(Inquiry.Question.REMOVING, definition));
             if (!isServed(definition)) {
-                // Ask for confirmation before deleting a definition that is not being served. 'scrimp remove' is also
-                // the command that unblocks an application's routes, so the user may be trying to get this definition
-                // served rather than to delete it.
+                // Ask before deleting a definition that is not in effect. The user may have run 'scrimp remove' only to
+                // unblock the application's URLs, and may still need the definition.
                 String warning = "this would delete a definition of " + name + " in " + file.path()
                         + "; that definition is not currently in effect";
                 return new Effects(List.of(warning), List.of(), true).and(effects);
@@ -611,9 +604,8 @@ public final class ApplicationChanges implements MembershipEvents {
     }
 
     /**
-     * Returns whether this process can ask a load balancer about the named application. Returns false if the cluster
-     * has no load balancer. A load balancer can ask about any name, but a backend only about names that are valid for a
-     * backend's applications, which rules out a name such as {@code blog@blog.example.com}.
+     * Returns whether this process can ask a load balancer about the application. This requires a load balancer in the
+     * cluster. A backend can ask only about plain names, such as {@code blog}, not {@code blog@example.com}.
      */
     private boolean canAskAbout(String name) {
         return cluster.get()

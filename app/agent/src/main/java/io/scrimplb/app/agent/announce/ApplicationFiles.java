@@ -33,9 +33,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Finds and saves the files that define this process's applications. Thread-safe.
  *
- * <p>A file is either in {@code application-config-dir} or in a subdirectory of the state directory; see {@link
- * ApplicationDirectories}. As an {@code ApplicationSource}, this class supplies only the applications in the latter,
- * which it reads after locking the state directory.
+ * <p>There are two locations: {@code application-config-dir} and the state directory; see {@link
+ * ApplicationDirectories}. When used as an {@code ApplicationSource}, this class supplies only the applications in the
+ * state directory.
  */
 final class ApplicationFiles implements ApplicationSource {
     private static final Logger log = LoggerFactory.getLogger(ApplicationFiles.class);

@@ -97,9 +97,8 @@ final class ApplicationProbe implements AutoCloseable {
     }
 
     /**
-     * Returns whether to keep checking which address the application listens on. This matters if it was found at a
-     * network address such as 10.0.0.5, because after a restart it might listen only on loopback. If it was found at
-     * 127.0.0.1, we assume that this address will keep working.
+     * Returns whether we must keep checking which address the application listens on. For example, a restart may move
+     * it from 10.0.0.5 to 127.0.0.1. We stop checking once it is reachable at 127.0.0.1.
      */
     private boolean mayMove(Application application) {
         InetSocketAddress place = places.get(application);
@@ -137,8 +136,8 @@ final class ApplicationProbe implements AutoCloseable {
             return true;
         }
         if (application.endpoint() != null && tried.size() == 1) {
-            // The application has an explicit endpoint, such as a container, with only one possible address. Use it
-            // without probing, or every container would be probed each time any container starts or stops.
+            // With only one possible address, there is nothing to find out. This avoids probing every container
+            // whenever one starts or stops.
             places.put(application, tried.get(0));
             return true;
         }

@@ -12,14 +12,13 @@ import java.util.function.Consumer;
 public interface ApplicationSource extends AutoCloseable {
 
     /**
-     * All applications and problems that a source currently has.
+     * A source's current applications and problems.
      *
-     * <p>An application that is missing from the list counts as deliberately removed. After a read error, a source must
-     * therefore repeat its previous list and add a problem.
+     * <p>An unlisted application counts as deliberately removed. After a read error, a source must therefore repeat its
+     * previous list and add a problem.
      *
-     * @param applications the definitions. An invalid definition is listed as a {@linkplain
-     *     ApplicationDefinition#closed placeholder}. If it were omitted, requests meant for it could match another
-     *     application's routes
+     * @param applications the definitions. Use a {@linkplain ApplicationDefinition#closed placeholder} for each invalid
+     *     definition, to keep its requests from reaching another application
      */
     record Contents(List<ApplicationDefinition> applications, List<Problem> problems) {
         public static final Contents EMPTY = new Contents(List.of(), List.of());

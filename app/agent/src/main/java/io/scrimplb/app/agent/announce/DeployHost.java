@@ -43,9 +43,8 @@ record DeployHost(
     }
 
     /**
-     * Returns the means of stopping and starting an application: its containers if it has any, and otherwise its
-     * configured systemd unit. Containers come first so that a containerized application cannot control a unit on the
-     * host by naming it in its settings.
+     * Returns the containers that run an application, or else its systemd unit. Containers must come first, or a
+     * container's labels could make us start and stop any systemd service on the host.
      */
     @Override
     public Optional<Service> of(String application, SleepConfig sleep) {
@@ -71,8 +70,8 @@ record DeployHost(
                 .map(Map.Entry::getKey)
                 .collect(Collectors.toSet());
         announcer.checks().hold(held);
-        // An application that was stopped on purpose has no Unix socket, so do not report that as a problem. Do report
-        // it if the application failed to start, since the missing socket may explain the failure.
+        // A missing Unix socket is normal for an application that we stopped on purpose, so suppress the warning. After
+        // a failed start, keep the warning as a clue to the cause.
         local.hold(held.stream().filter(name -> !failedToStart.contains(name)).collect(Collectors.toSet()));
         ConditionReports conditions = announcer.drains().reports();
         // An application that has just started may still be listed as failing. Refresh the list before telling the load

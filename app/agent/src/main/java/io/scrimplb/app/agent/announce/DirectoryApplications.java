@@ -21,9 +21,8 @@ import java.util.stream.Collectors;
 /**
  * Provides the applications defined in a directory such as {@code application-config-dir}. Thread-safe.
  *
- * <p>When a definition disappears, the application is kept for a short grace period, in case the definition is just
- * being moved or rewritten. If some file becomes invalid during that period, the definition may now be in that file, so
- * the application is kept until the file is fixed.
+ * <p>A removed application stays online briefly, so that moving its definition to another file causes no outage. If the
+ * edit leaves a file invalid, the application stays until the file is fixed.
  */
 final class DirectoryApplications implements ApplicationSource {
     /**
@@ -32,7 +31,7 @@ final class DirectoryApplications implements ApplicationSource {
      */
     static final Duration GRACE = Duration.ofMillis(800);
 
-    /** Maximum number of applications for which a separate problem is reported when their file becomes invalid. */
+    /** At most five applications with invalid files are reported individually. */
     private static final int MAX_OUTDATED = 5;
 
     /** An application that has disappeared from the directory. */
@@ -91,9 +90,8 @@ final class DirectoryApplications implements ApplicationSource {
     }
 
     /**
-     * Rescans the directory at once. Call this after editing an application's file. An application that disappears from
-     * the directory is normally kept for a grace period, but if the given application is gone, it is removed
-     * immediately.
+     * Rescans the directory after an edit to an application's file. If the application was deleted, it is removed
+     * without the usual grace period.
      */
     void changed(String application) {
         watcher.ifPresent(ApplicationDirectoryWatcher::scanNow);

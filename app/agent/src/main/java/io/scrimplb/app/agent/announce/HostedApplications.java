@@ -76,9 +76,8 @@ public final class HostedApplications {
 
         List<ApplicationSource> sources = new ArrayList<>();
         this.configured = new ConfiguredApplications(loaded);
-        // An application file can override the definition given by an --app flag. Sources take effect as they are
-        // loaded, so load the files first. Otherwise the flag's definition would be in force until the file had been
-        // read.
+        // Load the application files first, because they override --app flags. Otherwise, an overridden flag could
+        // briefly take effect.
         Optional<DirectoryApplications> directory = loaded.applicationDirectory()
                 .map(path -> new DirectoryApplications(path, files, Worker.named("removed-files")));
         directory.ifPresent(sources::add);

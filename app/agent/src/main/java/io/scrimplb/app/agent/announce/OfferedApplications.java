@@ -119,8 +119,7 @@ final class OfferedApplications {
     /**
      * Sets the runtime overrides for the application definitions. For example, a deployment may override the port.
      *
-     * @return true if this changed what is announced to load balancers, or changed an endpoint that is currently left
-     *     out of the announcement
+     * @return whether the announcement or any unannounced endpoint has changed
      */
     synchronized boolean use(Overlay next) {
         if (next.equals(overlay)) {
@@ -161,9 +160,8 @@ final class OfferedApplications {
     }
 
     /**
-     * Looks up the IP address and port at which a defined endpoint is reached, whether or not it is currently
-     * announced. The definition may not contain them: a host name is first resolved, and a directory is assigned a
-     * local port.
+     * Looks up an endpoint's IP address and port, even if it has not been announced to the load balancers. For a
+     * directory of static files, the port is the one on which we serve the files.
      */
     Optional<Application> resolved(ApplicationDefinition endpoint) {
         return Optional.ofNullable(endpoints.get(place(endpoint)));
@@ -222,18 +220,16 @@ final class OfferedApplications {
                     continue;
                 }
                 if (name.equals(DockerConfig.NAME) && unreadable.containsKey(application.name())) {
-                    // An application file takes precedence over a container that uses the same application name. Keep
-                    // it that way even if the file is invalid, or a typo in the file would hand the name to the
-                    // container.
+                    // Even an invalid application file reserves its name. A typo must not let a container take over the
+                    // application.
                     origins.putIfAbsent(application.name(), unreadable.get(application.name()));
                 }
                 String first = origins.computeIfAbsent(application.name(), unused -> name);
                 if (first.equals(name)) {
                     all.add(application);
                 } else if (first.equals(Subject.APPLICATION_FILE) && isFlag.test(application.name()) && isFirst(name)) {
-                    // Both a file and an --app flag define this application, and the file wins. Warn, because a user
-                    // might delete the file to remove the application. The flag's definition would then take over,
-                    // without the file's access restrictions.
+                    // Both a file and an --app flag define this application, and the file wins. Warn, because deleting
+                    // the file later reactivates the flag, which may lack the file's password.
                     found.add(AgentProblem.APPLICATION_FLAG_OVERRIDDEN.of(application.name()));
                 } else {
                     skipped.add(application);
@@ -328,9 +324,8 @@ final class OfferedApplications {
     }
 
     /**
-     * Returns the application with its endpoint's host name replaced by an IP address. If the name cannot be resolved,
-     * or resolves to a forbidden address, reports a problem. The result then keeps its routes but has no address or
-     * port to connect to.
+     * Resolves the host name of the application's server to an IP address, and reports any problem. If there is no
+     * usable address, the application is returned without one, so that its routes stay reserved.
      */
     private Application resolved(Application application, Consumer<Problem> problem) {
         NamedEndpoint endpoint = application.endpoint();

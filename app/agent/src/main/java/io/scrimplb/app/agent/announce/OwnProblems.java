@@ -148,11 +148,10 @@ final class OwnProblems implements Feature, MembershipEvents {
     }
 
     /**
-     * Returns the addresses to check in order to find out whether the application is listening.
+     * Returns the addresses at which the application should be listening.
      *
-     * <p>If the application runs on this machine but none of its addresses is local, they probably belong to a NAT
-     * gateway and may not be reachable from here. The wildcard address is then added, so that any local socket on the
-     * application's port passes the check.
+     * <p>Behind NAT, an application may advertise a public address that this machine does not have. We then look for
+     * its port on any local address.
      */
     private PortWatch.Place placesOf(Application application) {
         List<InetSocketAddress> all = new ArrayList<>(addresses.of(application));

@@ -96,11 +96,10 @@ public final class LocalApplicationResources {
     /**
      * The response to {@code scrimp remove}.
      *
-     * <p>The command normally deletes an application's definition, but it has a second use. Load balancers exclude
-     * endpoints that declare different filters from those in force for the application, and the operator runs the same
-     * command to admit them.
+     * <p>An application that comes back without its former password filter is blocked for safety. In such a case, the
+     * command unblocks the application instead of deleting it.
      *
-     * @param letIn true if the command admitted such endpoints instead of deleting the definition
+     * @param letIn true if the application was unblocked rather than deleted
      */
     public record Removed(
             String message, boolean letIn, @JsonUnwrapped Confirmation.Report effects, List<String> notes) {}

@@ -127,10 +127,8 @@ public record DefinitionCommands(CommandContext context) {
     }
 
     /**
-     * Merges the load balancer's description of an application with that of the local process. The load balancer's
-     * routes are preferred. If the application is defined in only one place, everything else comes from the local
-     * process. If it is defined in several, all places are listed and the targets come from the load balancer, which
-     * sees them all.
+     * Combines what this machine and the load balancer know about an application. Only the load balancer knows which
+     * routes are in effect and where else the application is defined.
      */
     private static Definition combine(Definition ofBalancer, Definition here) {
         if (ofBalancer.definedIn().size() <= 1) {

@@ -25,8 +25,8 @@ final class DeploySession {
     private static final long POLL_MILLIS = 40;
 
     /**
-     * How long the CLI keeps trying when its polls get no answer. The server abandons a deploy if no polls reach it for
-     * a while, so after a longer outage there would be nothing left to wait for.
+     * How long to keep polling an unresponsive server. Waiting longer is pointless, because the server abandons a
+     * deploy that gets no polls.
      */
     private static final Duration SILENCE = Duration.ofSeconds(15);
 
@@ -123,8 +123,8 @@ final class DeploySession {
         if (running.exitValue() != ExitCode.OK) {
             context.err().println("scrimp: " + command.get(0) + " exited with " + running.exitValue());
         } else if (is(DeployStatus.State.WORKING)) {
-            // The server waits for the restart command only as long as this CLI keeps polling. The polls were
-            // interrupted, for example by Ctrl-Z, so the server has already continued the deploy. Wait for its result.
+            // This CLI stopped polling, perhaps because of Ctrl-Z, and the server continued the deploy without us. Wait
+            // for the result.
             awaitChange("alive");
         }
         return running.exitValue();

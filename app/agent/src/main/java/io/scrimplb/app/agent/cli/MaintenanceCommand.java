@@ -46,8 +46,8 @@ public record MaintenanceCommand(CommandContext context) {
             boolean on = state.get().orElseThrow().equals("on");
             ProcessApi balancer = context.loadBalancer(flags);
             String document = "/api/v1/config/applications/" + ProcessApi.encoded(name);
-            // Fail if the application does not exist. Skip this check when turning maintenance off for a name that
-            // still has stored settings, so that the operator can clean up after a removed application.
+            // Fail if the application does not exist. However, let "off" clear the leftover settings of a removed
+            // application.
             if (on || balancer.find(document).isEmpty()) {
                 balancer.application(name);
             }

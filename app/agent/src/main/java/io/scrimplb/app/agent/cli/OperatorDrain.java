@@ -47,8 +47,7 @@ final class OperatorDrain {
     /**
      * An endpoint as reported by the admin API.
      *
-     * @param loadBalancers empty if all load balancers agree on the endpoint's state; otherwise, the ones that report
-     *     {@code state}
+     * @param loadBalancers the load balancers that report this {@code state}, or empty if they all agree
      */
     private record Endpoint(
             String address,
@@ -233,9 +232,8 @@ final class OperatorDrain {
             int inFlight = endpoints.stream().mapToInt(Endpoint::inFlight).sum() - streams;
             boolean known = answer.unanswered().isEmpty();
             boolean applied = endpoints.stream().allMatch(Endpoint::isOutOfServiceEverywhere);
-            // The counts above omit load balancers that have dropped out of the cluster, which may still be sending
-            // requests. Look for those only after counting, so that one that drops out between the two steps is not
-            // missed.
+            // An unreachable load balancer may have requests in flight that we could not count. Check reachability
+            // last, to also catch a load balancer that dropped out while we were counting.
             List<String> unreachable = ProcessApi.bind(
                             loadBalancer.get("/api/v1/config?kind=defaults").path("load-balancers"),
                             ConfigResources.LoadBalancers.class)

@@ -125,8 +125,8 @@ public record VersionCommands(CommandContext context) {
         if (!canary.isEmpty()) {
             meant = canary;
         } else if (action == RolloutAction.ROLL_BACK) {
-            // By default, roll back the newest version in service. If another version awaits promotion, make the user
-            // name the version instead, because the rollback could activate the waiting version by accident.
+            // By default, roll back the newest version in service. If another version is waiting to go live, make the
+            // user name one. A rollback could otherwise activate the waiting version by surprise.
             meant = waiting.isEmpty() ? newest : List.of();
         } else {
             meant = waiting.isEmpty() && serving.size() > 1 ? newest : waiting;

@@ -86,9 +86,8 @@ public final class DockerSchema implements ConfigSection {
     }
 
     /**
-     * Converts the {@code --docker} and {@code --no-docker} flags to the {@code enabled} setting. The first flag may
-     * also name the kinds of container labels to read, as in {@code --docker=traefik}. That value becomes the {@code
-     * labels} setting.
+     * Converts the {@code --docker} and {@code --no-docker} flags to settings. For example, {@code --docker=traefik}
+     * sets {@code enabled} to true and {@code labels} to {@code traefik}.
      */
     @Override
     public Optional<Mapping> fromFlags(Overrides flags) {

@@ -128,9 +128,8 @@ record ContainerLabels(
             }
             closed.add(UnreadableDefinitions.inLabels(labels, fitting(labels.getOrDefault(NAME, ""), MAX_NAME_CHARS)));
         });
-        // Decide whether this container forms one application with other containers that have the same routes. It does
-        // not if a scrimp.name label names its application. Nor does it if it belongs to a Compose service, which is an
-        // application of its own, unless its routes come from nginx-proxy's VIRTUAL_HOST variable.
+        // Unnamed containers with the same routes are merged into one application. The scrimp.name label counts as a
+        // name. So does a Compose service name, unless the routes come from nginx-proxy's VIRTUAL_HOST.
         boolean joins = !own.containsKey(NAME)
                 && ((translated && virtualHost) || !container.labels().containsKey(COMPOSE + "service"));
         return new ContainerLabels(
@@ -181,8 +180,8 @@ record ContainerLabels(
         if (!has(labels, PORT)) {
             labels.put("port", exposed.stream().findFirst().orElse(1).toString());
         }
-        // With "always-reuse", pooled connections are used even for requests that cannot be retried. Containers stop
-        // without warning, which closes those connections and would fail such a request, so turn it off by default.
+        // A container can stop without warning, leaving dead connections in the pool. A failed POST cannot safely be
+        // retried, so by default such requests get a new connection.
         if (labels.getOrDefault("protocol", "http").equalsIgnoreCase("http")) {
             labels.putIfAbsent("always-reuse", "false");
         }

@@ -110,9 +110,8 @@ record ContainerNetworks(Map<InetAddress, AddressRange> interfaces, boolean isol
                 ways.add(new Way(new InetSocketAddress(loopback, bound.getPort()), !tunnels, null, true));
             }
         }
-        // Without a tunnel through this process, load balancers connect to the container directly, possibly from other
-        // machines. Loopback and container-network addresses would not work from there, so use them only as a last
-        // resort.
+        // Without a tunnel, prefer addresses that other machines can reach. Addresses like 127.0.0.1 or Docker's
+        // 172.17.0.2 work only on this host.
         List<Way> everywhere = ways.stream()
                 .filter(way -> way.plain()
                         || (way.network() == null && !way.address().getAddress().isLoopbackAddress()))

@@ -71,10 +71,9 @@ final class ContainerTable {
     record Port(Container container, int number, boolean udp) {}
 
     /**
-     * The applications and problems to announce.
+     * The applications and problems found among the containers.
      *
-     * @param containers maps each application to the IDs of the containers to stop when it is put to sleep for being
-     *     idle. These are its containers with a {@code sleep-after} label, or all its containers if none has that label
+     * @param containers maps an application's name to the IDs of the containers to stop when it is idle
      */
     record Result(
             List<ApplicationDefinition> applications, List<Problem> problems, Map<String, List<String>> containers) {
@@ -148,9 +147,7 @@ final class ContainerTable {
          */
         private @Nullable String owner;
 
-        /**
-         * The last time that any container, running or stopped, was seen for the service that owns this application.
-         */
+        /** When we last saw a container, running or stopped, of the service that defines this application. */
         private Instant ownerSeen = Instant.EPOCH;
 
         /** Creation time of the container that supplied the {@code latest} labels. */
@@ -162,13 +159,12 @@ final class ContainerTable {
          */
         private Instant ownerReady;
 
-        /** Whether {@code owner} had a ready container in the previous result. */
+        /**
+         * Whether the service that defines this application had a container ready for requests when we last checked.
+         */
         private boolean ownerWasReady;
 
-        /**
-         * While the service that owns this application is not ready, a container of another service may take its
-         * requests. This is the last container to have done so, or null if none has.
-         */
+        /** The container that last served this application while its usual service was down, or null. */
         private @Nullable Candidate standIn;
 
         /** The containers whose labels define this application, oldest first. */
@@ -185,15 +181,9 @@ final class ContainerTable {
         }
 
         /**
-         * Returns whether the container {@code other} may take over this application. If the application has no access
-         * filters, any container may. If it has some, a forgotten old container must not be able to expose it, so
-         * {@code other} must meet one of these conditions:
-         *
-         * <ul>
-         * <li>It was created after the current container stopped being ready, which suggests a deliberate replacement.
-         * <li>It covers all current routes and has the same filters.
-         * <li>It covers all current routes, is newer than the current container, and has at least one access filter.
-         * </ul>
+         * Returns whether another container may serve this application during an outage. For example, a
+         * password-protected site must not fall back to a forgotten old container that has no password. A container
+         * created during the outage counts as an intended replacement.
          */
         boolean mayBeReplacedBy(Candidate other) {
             Instant created = other.entry().container.created();
@@ -209,11 +199,8 @@ final class ContainerTable {
         }
 
         /**
-         * Checks whether the container that is standing in for the application's owner is newer than the owner and has
-         * different access filters. If so, it must keep serving even after the owner recovers. Load balancers that have
-         * seen the newer filters reject the owner's as outdated.
-         *
-         * @return the stand-in's service name if its filters are newer, or empty otherwise
+         * Returns the service, if any, that has taken over this application with a newer container and different access
+         * filters. Such a takeover is permanent, because load balancers then reject containers with the old filters.
          */
         Optional<String> newerProtection() {
             return Optional.ofNullable(standIn)
@@ -374,9 +361,8 @@ final class ContainerTable {
             known.lastReady = known.endpoints.isEmpty() ? known.lastReady : now;
             known.ownerSeen = known.hasContainerOfOwner() || !connected ? now : known.ownerSeen;
             if (known.ownerWasReady && known.ownerReady.isBefore(now.minus(TICK))) {
-                // No result is computed while nothing changes. A change is noticed within a tick, so the owner was
-                // ready
-                // at least until then.
+                // Update the time at which the service was last known to be ready. We notice any change within a second
+                // (TICK), so the service was still ready a second ago.
                 known.ownerReady = now.minus(TICK);
             }
             known.ownerWasReady = false;
@@ -514,9 +500,8 @@ final class ContainerTable {
     }
 
     /**
-     * Guesses which container was serving the application in place of its owning service before this process started.
-     * Considers the ready containers of other services that started before the owner's newest container, and returns
-     * the newest of them.
+     * Guesses whether another service's container was filling in for this application before our process started. We
+     * assume so if that container has been running longer than the application's own.
      */
     private static Optional<Candidate> earlierStandIn(Known known) {
         return newestOf(known.owner, known)
@@ -531,14 +516,8 @@ final class ContainerTable {
     }
 
     /**
-     * Returns the Compose service or standalone container that should get the application's requests.
-     *
-     * <p>This is normally the one that owns the application. If the owner is not ready, another service with the same
-     * routes may stand in. An application that sleeps when idle gets no stand-in, because its owner may have been
-     * stopped on purpose.
-     *
-     * <p>The owner takes over again when it recovers, unless the stand-in has {@linkplain Known#newerProtection newer
-     * access filters}.
+     * Returns the Compose service or standalone container that should get the application's requests. Normally, this is
+     * the one that defines the application. During an outage, another one with the same routes may take over.
      */
     private static @Nullable String servingService(Known known) {
         ApplicationDefinition wanted = known.latest.config();

@@ -280,7 +280,10 @@ public final class ContainerWatcher implements AutoCloseable {
         }
     }
 
-    /** Repeats failed inspections and applies time limits. Ticks stop when neither is pending. */
+    /**
+     * A periodic task that retries failed container inspections and checks for timeouts. It reschedules itself only
+     * while there is work left.
+     */
     private void tick() {
         tickPlanned = false;
         boolean pending = true;
@@ -486,9 +489,8 @@ public final class ContainerWatcher implements AutoCloseable {
     }
 
     /**
-     * Returns the first address at which the container may be listening for UDP. An address is ruled out if the
-     * kernel's socket table shows that its port is closed. That test is skipped for ports published on the host,
-     * because Docker and Podman can forward them without opening a socket.
+     * Returns the first address at which the container's UDP port may be open. A published port ({@code docker run -p})
+     * is assumed to be open, because it can work without a visible socket.
      */
     private static CompletableFuture<Optional<Way>> firstNotClosed(List<Way> ways) {
         return CompletableFuture.completedFuture(ways.stream()
@@ -497,12 +499,10 @@ public final class ContainerWatcher implements AutoCloseable {
     }
 
     /**
-     * Probes the addresses in order and returns the first that accepts a connection.
+     * Returns the first address that accepts a connection. Ports published on the host are only a fallback for
+     * containers that cannot be reached directly.
      *
-     * <p>Ports published on the host are a fallback for when the container's own address is unreachable. They are
-     * skipped if the container has refused a connection, because that shows it is reachable and just not listening yet.
-     *
-     * @param reachable whether the container has already refused a connection to its own address
+     * @param reachable whether the container has already proved reachable by refusing a direct connection
      */
     private CompletableFuture<Optional<Way>> firstOpen(List<Way> ways, boolean reachable) {
         if (ways.isEmpty() || (reachable && ways.get(0).forwarded())) {

@@ -14,10 +14,10 @@ import java.util.function.Predicate;
 import java.util.regex.Pattern;
 
 /**
- * Reads a container's labels and environment variables, ignoring those inherited from its image except for a few
- * harmless settings. Trusting them would let whoever published the image claim application names and domains.
+ * Reads a container's own labels and environment variables. Values inherited from the image are mostly ignored, so that
+ * an image's publisher cannot claim application names or domains.
  *
- * <p>A label counts as inherited if the image has a label with the same name and value.
+ * <p>A label counts as inherited if the image has the same label with the same value.
  */
 final class InheritedLabels {
     /**
@@ -31,9 +31,8 @@ final class InheritedLabels {
             .asMatchPredicate();
 
     /**
-     * Selects the labels to parse in order to find out whether an image defines access filters. It accepts every label
-     * except a few that could hide such filters. For example, {@code scrimp.enable=false} would make the parser skip
-     * all other labels.
+     * Matches the labels to parse when we check whether an image restricts access. Labels like {@code
+     * scrimp.enable=false} are excluded, because they could hide a restriction from the parser.
      */
     private static final Predicate<String> MAY_PROTECT = Pattern.compile(
                     "^(scrimp\\.(domains?|enable)\\b|com\\.docker\\.)")
@@ -46,10 +45,8 @@ final class InheritedLabels {
         String name = QuotedText.printable(container.name());
         ContainerLabels all = ContainerLabels.read(container, kinds);
         if (image.failure().isPresent() && !all.isEmpty()) {
-            // The engine merges the image's labels, which we do not trust, into the container's labels. We could not
-            // inspect the image, so we cannot separate them and must refuse the container. If the labels might define
-            // access restrictions, also block the container's routes, so that requests cannot fall through to an
-            // unprotected application.
+            // Without inspecting the image, we cannot tell the user's labels from the image's untrusted ones, so refuse
+            // the container. If its URLs might be protected, block them so that no other application makes them public.
             boolean closes = !all.problems().isEmpty() || !protection(all).isEmpty();
             return (closes ? all : ContainerLabels.NONE)
                     .refused(AgentProblem.IMAGE_NOT_INSPECTED.of(
@@ -63,9 +60,8 @@ final class InheritedLabels {
                 ? ContainerLabels.NONE
                 : ContainerLabels.read(keeping(container, image, HARMLESS), kinds);
         if (read.applications().isEmpty()) {
-            // Labels inherited from the image are ignored, and the container's own labels define no application. If the
-            // inherited labels would have made a difference, report that they were ignored. A "missing label" error
-            // would confuse a user who can see the label on the container.
+            // If the needed labels were inherited from the image, explain that such labels are ignored. A "missing
+            // label" error is confusing when the user can see the label on the container.
             return all.isEmpty() || (!read.isEmpty() && read.problems().equals(all.problems()))
                     ? read
                     : read.refused(AgentProblem.IMAGE_LABELS_IGNORED.of(name));
@@ -83,9 +79,8 @@ final class InheritedLabels {
      */
     private static Container keeping(Container container, Image image, Predicate<String> kept) {
         Map<String, String> labels = keeping(container.labels(), image.labels(), kept);
-        // A label that has the same value on the image and the container is normally dropped as inherited. However,
-        // Compose itself sets its project and service labels on both. Keep these two labels if the container's other
-        // labels show that Compose created it.
+        // Compose puts its project and service labels on both the image and the container, so they look inherited. Keep
+        // them if Compose created the container.
         boolean madeByCompose = keeping(container.labels(), image.labels(), any -> false).keySet().stream()
                 .anyMatch(
                         label -> label.startsWith(ContainerLabels.COMPOSE) && !ContainerLabels.SERVICE.contains(label));

@@ -94,9 +94,8 @@ final class TraefikLabels {
         Map<Map<String, String>, String> names = new HashMap<>();
         Set<TraefikRule> served = new HashSet<>();
         List<String> routers = new ArrayList<>(all("routers").keySet());
-        // The only supported middleware is a redirect to HTTPS. If a redirecting router has the same rule as an
-        // ordinary one, the ordinary one should be used. Sort routers with middlewares last, so that the loop skips
-        // them as duplicates.
+        // A Traefik site often has a second router with the same rule, whose middleware just redirects to HTTPS. Sort
+        // routers with middlewares last, so that the redirecting router is skipped as a duplicate.
         routers.sort(Comparator.comparing(name -> keys("routers", name).containsKey("middlewares")));
         for (String name : routers) {
             Map<String, String> router = keys("routers", name);

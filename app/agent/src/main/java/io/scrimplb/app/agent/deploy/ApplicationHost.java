@@ -41,8 +41,8 @@ public interface ApplicationHost {
     void hold(Map<String, HoldMode> modes, Set<String> failedToStart);
 
     /**
-     * Returns an application's queued and active requests, as reported by each load balancer. When a call to {@code
-     * hold} changes the modes, earlier reports no longer count.
+     * Returns how many of the application's requests are queued or running on each load balancer. Only reports received
+     * since the last change made through {@code hold()} are included.
      */
     FleetUsage usage(String application);
 

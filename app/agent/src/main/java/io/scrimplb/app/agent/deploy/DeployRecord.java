@@ -13,14 +13,12 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * Records how {@code scrimp deploy} has overridden an application's definition. For example, the definition may give
- * port 3000 as the target of requests, while a deploy has moved the application to port 3001. If the user later edits
- * the targets in the definition, the edit wins and this record is discarded.
+ * Records how {@code scrimp deploy} has overridden an application's definition. For example, a deploy may move the
+ * application from port 3000 to 3001. Editing the target in the definition cancels the override.
  *
- * @param definedTargets the targets in the definition, formatted by {@link Release#targets} and kept to detect such
- *     edits
- * @param definedVersion the version in the definition, or empty if there is none
- * @param previous the release that a rollback would restore
+ * @param definedTargets the definition's {@linkplain Release#targets targets}, kept to detect edits
+ * @param definedVersion the definition's version, or empty if there is none
+ * @param previous the release to restore on rollback
  */
 record DeployRecord(
         String definedTargets,
@@ -39,9 +37,8 @@ record DeployRecord(
     }
 
     /**
-     * Reconciles this record with the application's definition, which the user may have edited since the deploy. Such
-     * edits take precedence. If the user changed the version, it replaces the deployed version in the record. If the
-     * user changed the target to which requests are sent, the whole record is obsolete.
+     * Updates this record after the user edits the application's definition. An edited version replaces the deployed
+     * version. An edited target, such as a new port, makes the record obsolete.
      *
      * @param defined the current definition
      * @return the updated record, or empty if it is obsolete
@@ -90,9 +87,8 @@ record DeployRecord(
     }
 
     /**
-     * Returns a copy of the application, configured as a canary for the given percentage of clients. The copy turns off
-     * {@code rollout.gate}, which would withhold requests from a version that looks incompatible with the one already
-     * serving.
+     * Returns a copy of the application as a canary for the given percentage of clients. The version compatibility
+     * check ({@code rollout.gate}) is disabled so that it cannot block the canary.
      */
     private static Application asCanary(Application application, int percent) {
         ApplicationOptions options = application.options();

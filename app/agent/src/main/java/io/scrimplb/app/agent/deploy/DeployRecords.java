@@ -70,11 +70,8 @@ final class DeployRecords {
     }
 
     /**
-     * Updates the deploy records after the application definitions have changed. An edited definition takes precedence
-     * over earlier deploys.
-     *
-     * <p>A record is deleted if its definition disappears while this process is running. If the definition has been
-     * missing since startup, the record is kept, because the definition's file may merely have failed to load.
+     * Updates the saved state of {@code scrimp deploy} after applications are edited or deleted. An application that we
+     * have not seen since startup does not count as deleted. Its file may merely have failed to load.
      */
     void follow(Map<String, List<ApplicationDefinition>> definitions) {
         Map<String, DeployRecord> before = all();

@@ -40,8 +40,8 @@ public final class Deploys implements Feature, MembershipEvents {
     private static final Duration IDLE_PAUSE = Duration.ofSeconds(1);
 
     /**
-     * The deploy parameters for a promotion or rollback. The timeouts are short, because the release being switched to
-     * is already running, and the operation must finish within one API call from the CLI.
+     * A promotion or rollback runs as a deploy with these parameters. It only switches to a release that is already
+     * running, so short timeouts are enough.
      */
     private static final DeployRequest DECISION = new DeployRequest(
             Optional.empty(),
@@ -418,9 +418,8 @@ public final class Deploys implements Feature, MembershipEvents {
     }
 
     /**
-     * Sends the current state of deploys and sleeping applications to the load balancers, so that they know which
-     * endpoints to use and for which applications to queue requests. Also schedules the next call to {@code step}, if
-     * one is needed.
+     * Tells the load balancers which endpoints to use and which requests to queue. Also schedules the next {@code step}
+     * if needed.
      */
     private void publish(long now) {
         Map<String, HoldMode> modes = new HashMap<>();
@@ -449,8 +448,8 @@ public final class Deploys implements Feature, MembershipEvents {
     }
 
     /**
-     * Stops managing deployments and idle applications, without waking the applications that are asleep. Load balancers
-     * may be queueing requests until a deploy or wake-up finishes, so tell them to stop doing that.
+     * Stops managing deploys and sleeping applications. Nothing will wake those applications now, so we also tell the
+     * load balancers to stop queueing requests.
      */
     @Override
     public void leave() {

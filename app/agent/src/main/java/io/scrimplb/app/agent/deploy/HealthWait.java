@@ -16,10 +16,7 @@ final class HealthWait {
     /** Retry delay after a refused connection. It is short because such an attempt is cheap. */
     private static final long REFUSED_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
-    /**
-     * Retry delay after a health check has failed for any reason other than a refused connection. Such a check may have
-     * made the application process a request, so it is repeated less often.
-     */
+    /** The normal delay before retrying a failed health check. It avoids flooding the application with requests. */
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private record Check(Application endpoint, CompletableFuture<CheckResult> result) {}

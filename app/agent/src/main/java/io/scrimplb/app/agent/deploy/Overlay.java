@@ -126,15 +126,13 @@ public final class Overlay {
     }
 
     /**
-     * Creates the placeholder that is announced to load balancers while an endpoint is stopped. If the endpoint is a
-     * container, the placeholder gets a dummy port, because the stopped container's address may be given to another
-     * container.
+     * Returns the placeholder that we announce to the load balancers while an endpoint is stopped. A stopped
+     * container's address is omitted, because another container may reuse it.
      */
     private static ApplicationDefinition stopped(ApplicationDefinition endpoint) {
         Application application = endpoint.application();
         boolean ownPort = application.endpoint() == null && application.hasPort();
-        // Copy the creation time to the placeholder. Only containers have one, so it tells load balancers that the
-        // placeholder stands for a container.
+        // Keep the creation time, which load balancers use to recognize a container.
         long createdMillis =
                 application.endpoint() == null ? 0 : application.endpoint().createdMillis();
         Application placeholder = application.at(

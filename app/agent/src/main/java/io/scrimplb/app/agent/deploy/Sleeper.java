@@ -35,20 +35,20 @@ import org.slf4j.LoggerFactory;
  */
 final class Sleeper {
     /**
-     * Time allowed for the service to start and become healthy. It is shorter than the time that requests may wait in
-     * the queue, so that clients learn that the start failed instead of just timing out.
+     * How long the service has to start and become healthy. This is shorter than the timeout for queued requests, so
+     * that clients learn of the failed start instead of just timing out.
      */
     static final Duration START_LIMIT = Duration.ofSeconds(50);
 
     /**
-     * If the service is found running without this class having started it, requests stay queued until it passes a
-     * health check, but for no longer than this.
+     * Someone else may start a sleeping service, for example with {@code systemctl}. Requests then wait at most ten
+     * seconds for its health check to pass.
      */
     private static final Duration WARM_LIMIT = Duration.ofSeconds(10);
 
     /**
-     * Before an idle service is stopped, all load balancers must start queueing its requests, so that none is lost. If
-     * they have not done so within this time, the service is left running.
+     * How long to wait for all load balancers to pause an idle service's traffic. On timeout, the service is left
+     * running.
      */
     private static final Duration DOZE_LIMIT = Duration.ofSeconds(5);
 
@@ -84,8 +84,8 @@ final class Sleeper {
     private long usedNanos;
 
     /**
-     * The activity counter that each load balancer last reported for each application. A short request can start and
-     * finish between two reports, and so never be reported as in flight. A changed counter reveals such a request.
+     * The last activity counter that each load balancer reported for each application. A changed counter shows that the
+     * application was used, even if no request is running now.
      */
     private final Map<String, Long> activity = new HashMap<>();
 
@@ -127,10 +127,7 @@ final class Sleeper {
         return service;
     }
 
-    /**
-     * Asks the next call of {@code step} to start the service, without waiting for the retry delay that follows a
-     * failed start. The request is recorded whatever the service's last known state is.
-     */
+    /** Makes the next {@code step} start the service, skipping any retry delay. May be called in any state. */
     void wake(long nowNanos) {
         wanted = true;
         retryNanos = nowNanos;
@@ -199,9 +196,8 @@ final class Sleeper {
     }
 
     /**
-     * Checks periodically, in the background, whether the service is running. Returns the result if a check has
-     * finished since the last call, and empty otherwise. A failed check is ignored if the service's state is already
-     * known. If not, it counts as "running", so that requests are not held up.
+     * Polls in the background whether the service is running. Returns empty until a new result is available. If the
+     * very first check fails, we assume "running" to avoid holding up requests.
      */
     private Optional<Boolean> isRunning(boolean soon, long nowNanos) {
         CompletableFuture<Boolean> asked = look;

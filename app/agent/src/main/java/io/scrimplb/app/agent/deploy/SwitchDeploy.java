@@ -60,10 +60,7 @@ final class SwitchDeploy implements Deploy {
     private final DeployRecord before;
     private Release wanted;
 
-    /**
-     * All endpoints of the release being deployed. {@code fresh} is the subset whose targets were not in use before
-     * this deploy.
-     */
+    /** All endpoints of the release being deployed, including those already in use. */
     private final List<ApplicationDefinition> coming;
 
     private final List<ApplicationDefinition> fresh;
@@ -118,8 +115,8 @@ final class SwitchDeploy implements Deploy {
 
     @Override
     public Overlay.Extras extras() {
-        // Build standby copies of the new endpoints, so that the load balancers can test them. Weight 0 keeps requests
-        // away. The copies carry the old version name, because announcing a new version would start a rollout.
+        // Give the new endpoints weight 0, so that load balancers can test them without sending traffic. Keep the old
+        // version name to avoid starting a rollout.
         List<ApplicationDefinition> standby = fresh.stream()
                 .map(endpoint -> endpoint.withApplication(endpoint.application()
                         .withVersion(before.current().versionOrNone().orElse(null))
@@ -214,8 +211,8 @@ final class SwitchDeploy implements Deploy {
                 && behind.isEmpty()
                 && usage.endpoints().filter(among(leaving)).allMatch(one -> one.role() == EndpointRole.WITHDRAWN);
         boolean waits = usage.endpoints().filter(among(coming)).anyMatch(one -> one.role() == EndpointRole.WAITING);
-        // A switch that could not be saved would be lost silently at the next restart, so revert it now. A switch of
-        // Kind.DECIDED cannot be lost, because the load balancers have recorded it too.
+        // If saving the deploy failed, revert it now rather than lose it silently at the next restart. A DECIDED deploy
+        // cannot be lost, because the load balancers have their own record of it.
         boolean decided = kind == Kind.DECIDED;
         Optional<String> unsaved = decided ? Optional.empty() : saved.getNow(Optional.empty());
         if (unsaved.isPresent()) {

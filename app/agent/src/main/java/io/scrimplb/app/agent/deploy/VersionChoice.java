@@ -8,9 +8,8 @@ import java.util.Optional;
 /**
  * Chooses the version name for a deploy. Stateless.
  *
- * <p>After a rollback, load balancers block the name of the failed version, and a backend cannot lift that block. To
- * let the user deploy the same version again, this class makes a new name by appending a number, as in {@code 1.5.0+2}.
- * The suffix is ignored when deciding whether two versions are compatible.
+ * <p>Load balancers block rolled-back versions by name, so redeploying {@code 1.5.0} uses a name like {@code 1.5.0+2}.
+ * The suffix does not affect compatibility.
  */
 final class VersionChoice {
     /**

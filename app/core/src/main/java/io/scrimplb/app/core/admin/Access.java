@@ -31,9 +31,8 @@ public enum Access {
     /**
      * Returns whether this access level is sufficient for a request.
      *
-     * @param demanded the access level that the resource requires
-     * @param reads whether the request is read-only. This matters only for resources that require {@code ANNOUNCE},
-     *     which a client with {@code READ} access may view but not change
+     * @param demanded the level that the resource requires
+     * @param reads whether the request is read-only. If so, {@code READ} also satisfies {@code ANNOUNCE}
      */
     boolean allows(Access demanded, boolean reads) {
         return this == OPERATE

@@ -106,8 +106,8 @@ final class AdminHandler {
         }
         Optional<ResourceTable.Match> match = table.find(request.method().name(), path);
         boolean forwarded = published || ForwardingGuard.isForwarded(request.headers());
-        // Allow readiness checks from this machine without a token. Such checks also run while we are down, when
-        // another process could be listening on our port and would receive any token that they sent.
+        // Allow readiness checks from this machine without a token. A probe keeps polling while we are down, and could
+        // leak its token to any process that takes our port.
         boolean localCheck = reads && path.equals(READINESS) && client.isLoopbackAddress() && !forwarded;
         boolean everybody =
                 localCheck || (match.isPresent() && match.get().page().access() == Access.PUBLIC);
@@ -187,11 +187,10 @@ final class AdminHandler {
     }
 
     /**
-     * Returns the caller identity to use for an unauthenticated client.
+     * Returns the {@code Caller} that represents a client who has not logged in.
      *
-     * <p>Each identity may occupy only a limited number of worker threads. Anonymous clients normally share one
-     * identity. On the console's public domain, each client address gets its own, so that one client cannot use up the
-     * threads that everybody needs to log in.
+     * <p>Each caller may use only a limited number of threads. On the public console, we therefore tell anonymous
+     * clients apart by IP address. Otherwise, one attacker could block everyone's logins.
      */
     private Caller stranger(InetAddress client) {
         return published

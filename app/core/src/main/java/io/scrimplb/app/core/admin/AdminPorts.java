@@ -23,13 +23,10 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Detects the admin ports of all Scrimp LB processes on this machine. The proxy must never forward to these ports,
- * because remote clients would then appear to be local and be trusted.
+ * because they trust local connections.
  *
- * <p>Each process advertises its admin port by opening a <em>marker</em> socket; see {@link #MARK}. On Linux, markers
- * are visible to other processes. Elsewhere, a process knows only its own admin port.
- *
- * <p>A local user could try to block someone else's application by marking its port. A marker is therefore ignored if
- * it and the socket listening on the port belong to different users.
+ * <p>Each process makes its admin port known by opening a special UDP socket; see {@link #MARK}. We find these sockets
+ * in the kernel's socket table, which works only on Linux.
  *
  * <p>Thread-safe and lock-free. May be called on event loops.
  */
@@ -46,10 +43,9 @@ public final class AdminPorts {
     private static final long FRESH_NANOS = TimeUnit.MILLISECONDS.toNanos(25);
 
     /**
-     * The largest number of UDP sockets at which the kernel's socket table is still read on event loops, which then takes
-     * about a millisecond. A larger table is <em>crowded</em>, and a worker thread polls it until it has shrunk. Otherwise
-     * any local user could stall an event loop by opening many sockets. The duration of a read is not a usable
-     * criterion, because any read can be slow on a busy machine.
+     * With up to 500 UDP sockets, an event loop can read the kernel's socket table in about a millisecond. A larger
+     * table counts as crowded and is read by a worker thread instead. Otherwise, any local user could stall an event
+     * loop by opening many sockets.
      */
     static final int MAX_SOCKETS = 500;
 
@@ -118,7 +114,7 @@ public final class AdminPorts {
             }
         }
 
-        /** Returns how old the cached list of another process can be. */
+        /** Returns the longest time that other processes may need to notice a new admin port. */
         private static long cacheNanos() {
             long start = System.nanoTime();
             try {
@@ -128,7 +124,8 @@ public final class AdminPorts {
             } catch (IOException e) {
                 log.debug("cannot read the socket table, so it is assumed to be crowded", e);
             }
-            // A read in progress may miss the mark, so allow for two polls.
+            // Other processes find our admin port by polling the socket table. Allow two polling rounds, because a
+            // round that is already in progress may miss the port.
             return 2 * (CROWDED_PAUSE.toNanos() + System.nanoTime() - start);
         }
 
@@ -168,9 +165,8 @@ public final class AdminPorts {
                 return true;
             }
             List<SocketTable.Entry> listeners = SocketTable.listeners(new InetSocketAddress(host, port));
-            // Any local user can mark any port as an admin port, so believe the mark only if its owner also owns the
-            // socket listening on that port. Also believe it if nothing is listening yet, because a process marks its
-            // admin port before it starts to listen.
+            // Any local user can mark a port as an admin port, and could abuse this to block someone else's
+            // application. So ignore the mark if a different user is listening on the port.
             boolean admin = listeners.isEmpty()
                     ? !users.isEmpty()
                     : listeners.stream().allMatch(listener -> users.contains(listener.userId()));
@@ -213,8 +209,8 @@ public final class AdminPorts {
             reading = next;
             return next;
         } catch (IOException e) {
-            // The process is probably out of file descriptors, and then cannot connect either. The previous list is not
-            // marked as fresh, so the next call reads the table again.
+            // Keep the last known admin ports for now. The likely cause is a lack of file descriptors, which also stops
+            // us from connecting to any port that we missed.
             return reading;
         }
     }

@@ -189,8 +189,8 @@ public final class AdminResponder implements Responder, AutoCloseable {
             Map<String, String> headers = new HashMap<>(AdminConnection.SECURITY_HEADERS);
             headers.put("Content-Type", reply.contentType());
             headers.put("Cache-Control", "no-store");
-            // Without this header, a malicious site could open the console in a popup and keep navigating it to the
-            // login page, until the user is locked out for too many login attempts.
+            // A malicious site could open our login page in a popup and keep reloading it until the user is locked out.
+            // This header takes away the site's control of the popup.
             headers.put("Cross-Origin-Opener-Policy", "same-origin");
             headers.putAll(reply.headers());
             Consumer<Reply.ResponseStream> stream = reply.stream();

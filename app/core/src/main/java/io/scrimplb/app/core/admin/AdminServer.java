@@ -49,8 +49,8 @@ public final class AdminServer implements AutoCloseable {
 
     private static final long WORKER_IDLE_SECONDS = 30;
     /**
-     * Size of the kernel's queue of connections that are waiting to be accepted. It is larger than this server's
-     * connection limit, so the queue does not overflow even if that many clients connect at once.
+     * The size of the kernel's accept queue. It exceeds the server's connection limit, so that all clients can connect
+     * at once.
      */
     private static final int BACKLOG = 1024;
 
@@ -97,9 +97,8 @@ public final class AdminServer implements AutoCloseable {
                     "admin-address " + shown + " can be reached from outside; set admin-token, or use 127.0.0.1");
         }
         HostGuard guard = host.isLoopbackAddress() ? new HostGuard(address.getHostString()) : null;
-        // Register the admin port, so that other local Scrimp processes never forward client traffic to it. A fixed
-        // port is registered here, so that it is protected from the moment it is bound. For port 0, registration has to
-        // wait until binding has assigned the real number.
+        // Tell the Scrimp processes on this machine never to forward client traffic to the admin port. If the port
+        // number is already known, do this before the port opens.
         AdminPorts.Mark early = address.getPort() == 0 ? null : AdminPorts.Mark.of(address.getPort());
         ServerBootstrap bootstrap =
                 bootstrap(token, Caller.LOCAL, settings.tokens(), guard).channel(NioServerSocketChannel.class);

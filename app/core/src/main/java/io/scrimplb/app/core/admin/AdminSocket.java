@@ -25,8 +25,8 @@ import java.util.stream.IntStream;
 public final class AdminSocket implements AutoCloseable {
 
     /**
-     * A response header that contains the Unix socket's path, URL-encoded. The admin API sends it when rejecting a
-     * change for lack of a token, so that the CLI can retry over the socket, where no token is needed.
+     * When a change is rejected for lack of a token, this response header gives the URL-encoded path of our Unix
+     * socket. The CLI can retry there without a token.
      */
     public static final String HEADER = "Scrimp-Socket";
 
@@ -157,9 +157,8 @@ public final class AdminSocket implements AutoCloseable {
     }
 
     /**
-     * Returns the absolute path that identifies a configuration file. Symbolic links in its directory path are
-     * resolved. If the file itself is a link, it is left unresolved, so that the result stays the same when a
-     * deployment points the link at another file.
+     * Returns the absolute path that identifies a configuration file. If the file itself is a symlink, we keep the
+     * link's name, because its target may change with each deployment.
      */
     private static String name(Path file) {
         Path absolute = file.toAbsolutePath().normalize();

@@ -24,10 +24,7 @@ import java.util.stream.Collectors;
 public record ApiToken(String name, Access access, Claims claims, Instant expires, String session) {
     /** The caller name of a client that sends the configured {@code admin-token}. */
     static final String ADMIN = "admin";
-    /**
-     * Callers are normally identified by the name of their token. This name is used for a local client that is allowed
-     * in without a token.
-     */
+    /** The caller name of a local client that needs no token. */
     public static final String LOCAL = "local";
 
     private static final Pattern NAME = Pattern.compile("[\\p{L}\\p{N}][\\p{L}\\p{N}._@+-]{0,63}");

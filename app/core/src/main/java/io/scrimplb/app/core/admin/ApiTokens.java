@@ -22,9 +22,8 @@ public interface ApiTokens {
     }
 
     /**
-     * Returns a token policy for a process that is not told about revocations or logouts. To limit the harm that a
-     * revoked token can do, an operator token grants only read access, and console session tokens are rejected. Other
-     * tokens keep their usual access.
+     * Returns a cautious token policy for processes that never learn of revocations or logouts. Operator tokens get
+     * only read access, and console session tokens are rejected. Other tokens keep their usual access.
      *
      * @param keys supplies the keys for verifying token signatures
      */

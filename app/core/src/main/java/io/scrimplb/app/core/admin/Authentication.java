@@ -15,10 +15,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Authenticates requests by their bearer token (RFC 6750, 2.1). Not thread-safe.
  *
- * <p>Once an address has sent too many wrong tokens, further wrong tokens get status 429. A correct token normally
- * still works, so that an attacker cannot lock out an operator who shares the address. That also lets the attacker keep
- * guessing, which is harmless only if tokens are long. If the {@code admin-token} is short, it is therefore refused
- * from that address even when correct.
+ * <p>An address that sends too many wrong tokens gets status 429. Valid tokens normally still work from that address,
+ * so that an attacker cannot lock out the operator. The exception is an {@code admin-token} short enough to be found by
+ * brute force.
  */
 final class Authentication {
     /** The value of {@code WWW-Authenticate} in a response with status 401. */

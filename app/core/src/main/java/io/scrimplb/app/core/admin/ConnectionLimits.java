@@ -20,10 +20,10 @@ final class ConnectionLimits {
     /** One client may use a quarter of the remote connections. See {@link #source} for how clients are identified. */
     static final int MAX_REMOTE_PER_SOURCE = 32;
     /**
-     * Maximum number of connections from this machine. Above the limit, a new connection evicts the oldest one.
+     * Maximum number of connections from this machine. At the limit, a new connection evicts the oldest.
      *
-     * <p>Keep this value well above 16, which is how many connections the event loop may accept before it reads from
-     * any. Otherwise a flood could evict a connection before its request is read.
+     * <p>The event loop accepts up to 16 connections at once. Keep the limit well above 16, or a flood could evict
+     * connections before their requests are read.
      */
     static final int MAX_LOCAL = 64;
     /**

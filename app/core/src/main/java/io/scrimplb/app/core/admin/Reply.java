@@ -59,8 +59,8 @@ public final class Reply implements HandlerResult {
     /**
      * Creates a response by serializing {@code body} as JSON.
      *
-     * @param body a record or a {@code JsonNode}. It is declared as {@code Object} to speed up startup: to check calls
-     *     against a narrower type, the JVM's bytecode verifier would have to load every class that callers pass
+     * @param body a record or a {@code JsonNode}. Declaring it as {@code Object} speeds up startup, because the
+     *     bytecode verifier then loads fewer classes
      */
     public static Reply json(int status, Object body) {
         return json(status, jsonText(body).getBytes(StandardCharsets.UTF_8));

@@ -57,9 +57,8 @@ public record Resource(String method, String path, Access access, Handler handle
     public static final String SESSION = "/api/v1/session";
 
     /**
-     * The path that a browser visits to log in to the console through forward auth or OpenID Connect. That service has
-     * already authenticated the user when the request arrives. It may put the user's identity in any header, so this
-     * resource, unlike the others, receives all request headers.
+     * The path for logging in to the console through forward auth or OpenID Connect. Unlike other resources, it
+     * receives all request headers, because any header may carry the authenticated user's identity.
      */
     public static final String LOGIN = "/login";
 }

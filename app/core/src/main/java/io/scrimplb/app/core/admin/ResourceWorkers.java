@@ -30,8 +30,8 @@ final class ResourceWorkers implements AutoCloseable {
     /** Maximum number of queued and running requests per caller. Operators are exempt. */
     static final int MAX_PER_NAME = MAX_REQUESTS / 2;
     /**
-     * A client with fewer pending requests than this may exceed the pool's limit, so that busy clients cannot lock it
-     * out. Once the pool holds twice its limit, these clients are refused too.
+     * A client with fewer than eight pending requests may use a reserve beyond the pool's limit. This keeps busy
+     * clients from locking out the rest.
      */
     static final int FEW = 8;
     /** Maximum number of threads that one caller, identified by name, may occupy at once. Operators are exempt. */

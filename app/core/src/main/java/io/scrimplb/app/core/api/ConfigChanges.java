@@ -51,11 +51,11 @@ final class ConfigChanges {
     }
 
     /**
-     * Returns the revision ID to pass to {@code save} as {@code expected}, so that saving fails if someone has edited
-     * the document since the caller read it.
+     * Returns the revision ID that {@code save} needs to detect concurrent edits. Pass it as the {@code expected}
+     * argument.
      *
      * @param read the revision that the caller read, or empty if the document did not exist
-     * @throws StoreException if the request's {@code If-Match} header names a revision other than {@code read}
+     * @throws StoreException if the request's {@code If-Match} header names a different revision
      */
     Optional<String> basis(AdminRequest request, DocumentKey key, Optional<Revision> read) throws StoreException {
         check(expected(request, key), key, read);

@@ -203,9 +203,8 @@ public final class ConfigResources {
     }
 
     private Optional<Revision> known(DocumentKey key, String id) {
-        // A revision that lost a conflict can appear in both conflicts() and history(). Search conflicts() first,
-        // because its copy shows what the document would contain if the conflict were resolved in that revision's
-        // favor.
+        // Search the conflicts before the history, since a revision can appear in both. Only the entry among the
+        // conflicts shows how the document will look if the user picks that revision.
         return Stream.concat(document(key).conflicts().stream(), store.history(key).stream())
                 .filter(revision -> revision.id().equals(id))
                 .findFirst();
@@ -269,9 +268,8 @@ public final class ConfigResources {
     }
 
     /**
-     * Restores the content of the requested revision, or undoes the last change if no revision is given. If the
-     * requested revision is listed as a conflict, because a concurrent change overrode it, the conflict is marked as
-     * resolved.
+     * Restores the requested revision, or by default undoes the last change. Restoring a conflicting revision also
+     * resolves that conflict.
      */
     private Reply revert(AdminRequest request, DocumentKey key) throws StoreException {
         Document document = document(key);

@@ -24,12 +24,11 @@ final class FilterRemovalGuard {
     private FilterRemovalGuard() {}
 
     /**
-     * Rejects a change that would remove a protective filter, unless the request shows that this is intended. A request
-     * shows that by naming the filter under {@code remove-filters}, or by setting {@code filters} to null or an empty
-     * list.
+     * Prevents the accidental removal of a protective filter. To confirm a removal, list the filter under {@code
+     * remove-filters}, or set {@code filters} to null or an empty list.
      *
      * @param sent the request body
-     * @throws StoreException if the change is rejected
+     * @throws StoreException if a removal is not confirmed
      */
     static void check(AdminRequest request, JsonNode sent, JsonNode before, JsonNode after) throws StoreException {
         for (Map.Entry<String, JsonNode> setting : before.properties()) {
@@ -58,9 +57,8 @@ final class FilterRemovalGuard {
         if (!replacedHeaders(after).containsAll(replacedHeaders(before))) {
             dropped.add(HEADERS);
         }
-        // To remove a protective filter, a request must confirm this by listing it under "remove-filters", in the query
-        // or the body. Documents also have a setting of that name, so a body may merely be repeating what is already
-        // stored. Such names do not count as confirmation.
+        // The user must confirm the removal of a filter such as "auth" by listing it in "remove-filters". Entries left
+        // over from an earlier edit do not count as confirmation.
         List<String> named = new ArrayList<>(texts(sent.path(PARAMETER)));
         named.removeAll(texts(before.path(PARAMETER)));
         named.addAll(List.of(request.parameter(PARAMETER).orElse("").split(",", -1)));

@@ -28,8 +28,8 @@ final class RevisionJson {
         if (document.conflicts().stream().anyMatch(conflict -> conflict.id().equals(revision.id()))) {
             return "conflict";
         }
-        // The newest edit normally becomes the current revision. If it did not, and there is no conflict, it was
-        // refused as invalid. Such an edit gets into the history when somebody writes directly to the database.
+        // An edit that is newer than the current revision must have been refused. This happens when someone writes
+        // invalid settings directly to the database.
         boolean refused = document.conflicts().isEmpty()
                 && revision.provenance().equals(Provenance.EDIT)
                 && revision.number() > document.current().number();

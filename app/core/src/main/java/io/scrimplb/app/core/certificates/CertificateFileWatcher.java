@@ -25,7 +25,10 @@ public final class CertificateFileWatcher implements AutoCloseable {
      */
     static final Duration INTERVAL = Duration.ofSeconds(3);
 
-    /** The interval is this many times longer if there are no files, so that only expiry dates are checked. */
+    /**
+     * With no certificate files to watch, we poll 20 times less often. That is enough for warning about expiring
+     * certificates.
+     */
     private static final int WITHOUT_FILES = 20;
 
     private static final Logger LOG = LoggerFactory.getLogger(CertificateFileWatcher.class);
@@ -125,10 +128,9 @@ public final class CertificateFileWatcher implements AutoCloseable {
         }
 
         /**
-         * Reads the certificate's files. An unusable file may just be half written, so it is normally reported only if
-         * the next poll finds it unchanged.
+         * Reads the certificate's files. Error reports wait for a second poll, in case a file is still being written.
          *
-         * @param atOnce true to report it immediately instead, as at startup
+         * @param atOnce true to report errors immediately, as at startup
          */
         void poll(boolean atOnce) {
             String seen;

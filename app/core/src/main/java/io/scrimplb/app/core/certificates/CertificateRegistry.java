@@ -30,8 +30,8 @@ public final class CertificateRegistry {
      */
     static final Duration NEAR_END = Duration.ofDays(14);
     /**
-     * A short-lived certificate could be within {@code NEAR_END} of expiry from the day it is issued. The expiry
-     * warning therefore never starts before the last fifth of a certificate's lifetime.
+     * Expiry warnings are limited to the last fifth of a certificate's lifetime. Otherwise, a six-day certificate
+     * triggers a warning from its first day.
      */
     private static final int NEAR_PART = 5;
 
@@ -74,9 +74,8 @@ public final class CertificateRegistry {
     }
 
     /**
-     * Replaces all entries from one certificate source, and notifies the listener if the combined list of certificates
-     * has changed. That list has expired certificates last, so it can also change because a certificate from another
-     * source has expired.
+     * Replaces one source's certificates, and notifies the listener if the combined list has changed. An expiry can
+     * also count as a change, because expired certificates are listed last.
      */
     public void replace(CertificateSource origin, List<CertificateEntry> now) {
         synchronized (lock) {

@@ -249,11 +249,11 @@ public final class AdminClient {
     }
 
     /**
-     * Returns a client for the Unix socket named in a 401 response. Requests on that socket need no token.
+     * A 401 response may name a Unix socket on which we can retry without a token. Returns a client for that socket, or
+     * empty if none can be trusted.
      *
-     * <p>The socket must belong to the process that sent the 401. That would not be so if, for example, the 401 came
-     * from a remote machine through an SSH tunnel. This method therefore returns empty unless a trusted local user owns
-     * the TCP port, and the socket's process has {@code asked} as its admin address.
+     * <p>The socket must belong to the process that sent the 401. Otherwise, commands meant for a remote server behind
+     * an SSH tunnel could run on the local server.
      *
      * @param asked the TCP address that sent the response
      */

@@ -23,12 +23,11 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * Finds the running processes that a CLI command should connect to.
+ * Finds the running processes that a CLI command should connect to. Tries the Unix sockets in the state directories
+ * first, then TCP.
  *
- * <p>It first tries the Unix sockets in the state directories, looking for a process with a matching admin address and
- * configuration file. Failing that, it tries TCP. An address given with {@code --admin-address} is trusted and receives
- * the admin token. Without that flag, it tries the configured or default address. Any program could be listening there,
- * so no token is sent and the listening process must belong to a trusted user.
+ * <p>Any program could be listening on a TCP port. We therefore send the admin token only to an address given with
+ * {@code --admin-address}. Other addresses are used only if the listening process belongs to a trusted user.
  */
 public final class ProcessSearch {
 
@@ -76,8 +75,7 @@ public final class ProcessSearch {
                         new Found(one.role(), one.client(), one.socket().description())));
         if (found.isEmpty()) {
             if (isNamed()) {
-                // Forget the failed attempts on local admin sockets. The user asked for a specific address, so they
-                // would be irrelevant in an error message.
+                // The user asked for a specific address, so leave the local socket failures out of any error message.
                 misses.clear();
             }
             findAddresses(roles, running);
@@ -132,9 +130,8 @@ public final class ProcessSearch {
                 file.filter(path -> !ConfigLoader.SEARCH_PATH.contains(path)).isPresent();
         Predicate<Candidate> otherBackend =
                 one -> fileNamed && one.role() == Role.BACKEND && one.socket().hasFile();
-        // Use the first of these rules that matches any process. The best match has both our admin address and our
-        // configuration file. The third rule needs only the same file, because the address in it may have been edited
-        // since the process started.
+        // Prefer a process that matches both the admin address and the configuration file. Fall back to weaker matches,
+        // because the user may have edited the address since the process started.
         List<Predicate<Candidate>> rules = List.of(
                 sameAddress.and(sameFile),
                 sameAddress.and(one -> !admin.off() || isNamed() || !otherBackend.test(one)),
@@ -152,9 +149,8 @@ public final class ProcessSearch {
                 roles.stream().flatMap(role -> directories.apply(role).stream()).toList());
         for (Role role : admin.address().isPresent() ? roles.subList(0, 1) : roles) {
             admin.addressFor(role)
-                    // Skip a TCP address that belongs to a process whose Unix socket we have already found and
-                    // rejected. For example, the default address may be in use by a different backend than the one we
-                    // want.
+                    // Skip an address if we already know that it belongs to the wrong process. For example, another
+                    // backend on this machine may be using the default address.
                     .filter(address ->
                             others.stream().noneMatch(other -> other.socket().hasAddress(address.toString())))
                     .map(address -> isNamed()
@@ -170,9 +166,8 @@ public final class ProcessSearch {
     }
 
     /**
-     * Returns whether {@code admin-address} was given on the command line, which means that the user wants to contact
-     * exactly that address. In a file or environment variable, the same setting is meant for the server and expresses
-     * no such choice.
+     * Returns whether the user passed {@code --admin-address} to say which process to contact. In a file or environment
+     * variable, that setting only tells the server where to listen.
      */
     private boolean isNamed() {
         return loaded.values().stream()

@@ -17,9 +17,8 @@ import java.util.Set;
  * Checks who owns a process before the CLI talks to it. This stops other local users from impersonating a load
  * balancer.
  *
- * <p>The trusted users are the current user, root, and the state directory's owner (normally the service account). That
- * owner does not count if the directory is in a world-writable location such as {@code /tmp}, where anyone could have
- * created it.
+ * <p>We trust the current user, root, and the state directory's owner (normally the service account). Owning a
+ * directory under {@code /tmp} or a similar shared location earns no trust.
  */
 record TrustedUsers(List<Path> stateDirectories) {
 
@@ -63,8 +62,8 @@ record TrustedUsers(List<Path> stateDirectories) {
     }
 
     /**
-     * Returns whether {@code path} and its ancestors are safe from having been planted by another user. Any of them
-     * that lies in a group- or world-writable directory, such as {@code /tmp}, must belong to root or the current user.
+     * Checks that no other user could have planted {@code path} or its ancestors. For example, anyone can write to
+     * {@code /tmp}, so {@code /tmp/scrimp} must belong to root or the current user.
      */
     private static boolean isProtected(Path path) throws IOException {
         Path parent = path.getParent();

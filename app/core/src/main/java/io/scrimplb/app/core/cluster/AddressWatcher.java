@@ -23,18 +23,15 @@ public final class AddressWatcher implements AutoCloseable {
     private static final Duration INTERVAL = Duration.ofSeconds(1);
 
     /**
-     * The poll interval while this host's address is stable. A long interval does not delay noticing a lost address,
-     * because the resulting connection failures trigger an immediate check through {@link #checkSoon}.
+     * The poll interval while our address is stable. It can be long, because connection failures trigger an immediate
+     * check through {@link #checkSoon}.
      */
     private static final Duration CALM_INTERVAL = Duration.ofSeconds(10);
 
     private final AdvertisedAddress own;
     private final BooleanSupplier needed;
     private final Consumer<InetAddress> moved;
-    /**
-     * Whether this watcher, besides tracking address changes, reports a problem if other hosts cannot reach this host's
-     * address.
-     */
+    /** Whether to report a problem when our address is unreachable from other hosts. */
     private final boolean judges;
 
     private final Worker worker = Worker.named("own-address");

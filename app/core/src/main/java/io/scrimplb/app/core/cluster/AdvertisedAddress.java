@@ -8,15 +8,13 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * Chooses which of this host's addresses to advertise to other members. It prefers the source address of the default
- * route. Once it has that address, it keeps it until the host loses it, so adding a VPN or container bridge later has
- * no effect. Not thread-safe.
+ * Chooses the address to advertise to other members, preferring the source address of the default route. The choice is
+ * stable: adding a VPN or container bridge later does not change it. Not thread-safe.
  */
 public final class AdvertisedAddress {
     /**
-     * For this long after the host loses the advertised address, we accept only the source address of the default route
-     * as a replacement. After that, any usable address will do. The delay keeps a brief network restart from moving us
-     * to a poor choice, such as a container bridge's address.
+     * How long to wait for a default route after losing our address. This keeps us from switching to a container
+     * bridge's address during a brief network restart.
      */
     static final Duration PATIENCE = Duration.ofSeconds(10);
 
@@ -24,10 +22,7 @@ public final class AdvertisedAddress {
     private final Predicate<InetAddress> onDefaultRoute;
     private final Supplier<Optional<InetAddress>> search;
     private InetAddress current;
-    /**
-     * Whether we have stopped looking for a better address to advertise. The best one is the source address of the
-     * host's default route, so we stop once we have that.
-     */
+    /** Whether we have found the default route's source address and can stop looking for a better one. */
     private boolean settled;
     /** The time at which the current address disappeared from the host, or 0 while it is present. */
     private long goneNanos;

@@ -99,16 +99,14 @@ public final class ClusterBootstrap {
     }
 
     /**
-     * Returns whether this load balancer's previous run had no cluster secret. A load balancer without a secret
-     * normally generates one at startup. In this case, doing so could lock out existing backends, which have no secret
-     * either.
+     * Returns whether this load balancer last ran without a cluster secret. If so, generating a secret now could lock
+     * out the existing backends.
      */
     private static boolean hasRunOpen(LoadedConfig loaded, List<SavedCredential> saved) {
         var files = new StateDirectory(loaded.config().loadBalancer().tls().statePath()).below(SavedStates.DIRECTORY);
         try {
-            // The file's "cluster" field is a hash of the cluster name and secret that the previous run used. The
-            // current configuration has no secret, so if it yields the same hash, the previous run had no secret
-            // either.
+            // Each run saves a hash of its cluster name and secret. No secret is configured now, so a matching hash
+            // means that the previous run had none either.
             String mark = new JsonTrees()
                     .readTree(files.read("backends.json").orElse("{}"))
                     .path("cluster")
@@ -266,9 +264,8 @@ public final class ClusterBootstrap {
     }
 
     /**
-     * Presents the invitation to each address in turn, and returns the first acceptance. If a load balancer refuses,
-     * the remaining addresses are still tried, because it may be cut off from the one that issued the invitation. If no
-     * address responds at all, the whole list is tried again.
+     * Tries the invitation at each address until a load balancer accepts. One refusal is not final, because that load
+     * balancer may not have heard of the invitation. If nobody responds, the whole list is tried again.
      */
     private static Enrollment.Answer askUntilAnswered(
             Invitation invitation, List<Seed> addresses, Role role, MachineKey key) throws StartException {

@@ -34,9 +34,8 @@ import org.slf4j.LoggerFactory;
  */
 public final class ClusterIdentity {
     /**
-     * Maximum number of past and current cluster secrets that a load balancer keeps. Past secrets let it recognize a
-     * machine that was offline while the secret was rotated. If that machine's secret has been dropped, it needs a new
-     * invitation.
+     * Maximum number of cluster secrets that a load balancer remembers. Old secrets let a machine rejoin without a new
+     * invitation after missing a rotation.
      */
     static final int MAX_SECRETS = 64;
 
@@ -129,11 +128,10 @@ public final class ClusterIdentity {
     }
 
     /**
-     * Returns the cluster secrets whose signature alone makes a certificate or token valid, without any record that the
-     * cluster issued it.
+     * Returns the fully trusted cluster secrets. A certificate or token signed with one of these needs no other proof.
      *
-     * <p>The first is the current secret. It is followed by the previous secret named in the configuration, if any,
-     * unless the secret has since been rotated to one other than the configured one.
+     * <p>The current secret comes first. The configuration may add a previous secret, which is trusted until the next
+     * rotation.
      */
     public List<ClusterSecret> accepted() {
         Optional<ClusterSecret> previous =
@@ -287,8 +285,8 @@ public final class ClusterIdentity {
         if (secrets.isEmpty() || secrets().contains(secrets.get(secrets.size() - 1))) {
             return false;
         }
-        // A backend keeps only two secrets: the newest and its original one. Its configuration may still name the
-        // original, and at startup the configured secret is used to find this saved credential.
+        // A backend saves only its original secret and the newest one. After a restart, the original secret shows that
+        // the saved credential belongs to the configured cluster.
         save(saved.withSecrets(
                 role == Role.BACKEND ? List.of(secrets().get(0), secrets.get(secrets.size() - 1)) : secrets));
         use(saved);
@@ -330,9 +328,8 @@ public final class ClusterIdentity {
             // The logger is not a constant, because commands use this class and need no logging library.
             LoggerFactory.getLogger(ClusterIdentity.class).warn("{}", problem.sentence());
             unsaved = true;
-            // The failure is always logged, but is listed as a problem only if the configuration alone would not let
-            // this member rejoin after a restart. That is so if the secret has been rotated, or if the member relies on
-            // saved addresses to find the load balancers.
+            // Report a problem only if we may need this file to rejoin the cluster after a restart. For example, the
+            // file may hold a newer cluster secret than the configuration does.
             problems.set(secrets().size() > 1 || remembersLoadBalancers() ? List.of(problem) : List.of());
         }
     }

@@ -97,9 +97,8 @@ public final class ClusterSetup {
     }
 
     /**
-     * Returns the generator for the endpoint IDs that appear in cookies. Its key comes from the cluster secret, so all
-     * load balancers generate the same IDs and accept each other's cookies. Because visitors can see the IDs, the key
-     * is a derived one rather than the secret itself.
+     * Returns the generator for the endpoint IDs in cookies. All load balancers derive the same key from the cluster
+     * secret, so they accept each other's cookies. The secret is not used directly, because visitors can see the IDs.
      */
     public static EndpointTokens endpointTokens(ClusterConfig config) {
         return config.secret()

@@ -24,13 +24,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks a load balancer for a new credential, with which this member authenticates to the cluster. Thread-safe.
+ * Fetches this member's cluster credential from a load balancer. Thread-safe.
  *
- * <p>Credentials are issued under the cluster secret, so they must be renewed when the secret is rotated. This member
- * assumes a rotation when it meets a load balancer that uses an unknown secret.
- *
- * <p>A join token can be shared by many backends. A backend that joins with one immediately requests an individual
- * credential. It renews that credential daily, so that its entry in the cluster's list of machines does not expire.
+ * <p>A new credential is needed after the cluster secret is rotated. A backend also exchanges its shared join token for
+ * an individual credential, which it renews daily.
  */
 public final class CredentialRenewal implements AutoCloseable {
     static final Duration REGULARLY = Duration.ofDays(1);

@@ -19,17 +19,13 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A JSON request in which a machine asks a load balancer to issue or renew its credential.
- *
- * <p>The credential is issued for the machine's own key. To renew it, the machine authenticates the connection with
- * that key. A new machine's key is not trusted yet, so it authenticates the connection with the key from its invitation
- * or join token instead.
+ * The JSON request with which a machine obtains or renews its cluster credential. A new machine authenticates with an
+ * invitation or join token, and a renewing machine with its own key.
  *
  * @param role the machine's role
  * @param host the machine's host name
- * @param publicKey the public half of the machine's own key
- * @param proof proves that the machine has the private half. It is valid only together with the key that authenticated
- *     the connection; see {@link MachineKey#proofFor}
+ * @param publicKey the machine's public key
+ * @param proof shows that the machine has the matching private key; see {@link MachineKey#proofFor}
  */
 public record Enrollment(
         Role role, String host, @JsonProperty("key") String publicKey, String proof) {
@@ -55,10 +51,9 @@ public record Enrollment(
     }
 
     /**
-     * The JSON field by which a response reports that the enrollment was refused.
+     * The JSON form of a refusal.
      *
-     * @param refused the reason for the refusal. A successful response lacks this field, so parsing it as this type
-     *     yields null
+     * @param refused the reason, or null in a successful response
      */
     private record Refusal(@Nullable String refused) {}
 

@@ -12,10 +12,10 @@ import java.util.Set;
 import java.util.function.Supplier;
 
 /**
- * Extends the configured seeds (load balancer addresses) with the load balancers that this member has seen before.
+ * Extends the configured addresses for joining the cluster with those of previously seen load balancers.
  *
- * <p>For each loopback seed, it also adds this machine's private network address. Otherwise {@code --join localhost}
- * would fail in a cluster without a secret, where a load balancer listens on that address and not on loopback.
+ * <p>For {@code --join localhost}, this machine's private IP address is added too. This is needed because a load
+ * balancer without a cluster secret does not listen on loopback.
  */
 public final class KnownSeeds implements SeedProvider {
     private static final Set<String> LOOPBACK = Set.of("localhost", "127.0.0.1", "::1");

@@ -168,12 +168,8 @@ public final class MovingMembership implements Membership {
     }
 
     /**
-     * Forwards the watchdog's test tasks to the current membership thread. The watchdog reports the thread as stuck if
-     * such a task never runs.
-     *
-     * <p>Rejoining at a new address replaces the thread, which must not cause a false alarm. While there is no thread,
-     * tasks therefore run on the caller. The last task is also resubmitted to the new thread, in case the old one ended
-     * without running it.
+     * The watchdog detects a hung cluster thread by sending it a small task through this executor. Rejoining the
+     * cluster replaces the thread and may lose the task. To avoid a false alarm, {@code repeat} sends the task again.
      */
     private final class FollowingThread implements Executor {
         private final int index;

@@ -8,16 +8,12 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * The directories to which an application's files and sockets are confined. A symbolic link can appear at any time, so
- * a path is checked both when the configuration is read and whenever the path is used.
+ * Confines an application's files and sockets to certain directories. Paths are checked on every use, because a
+ * symbolic link can appear at any time.
  *
- * <p>There are two separate limits: one on the paths that an application's definition names, and one on the symbolic
- * links found below those paths. Even a path chosen by the operator needs the second limit, because someone else may
- * create links there.
- *
- * @param only the absolute paths within which a definition's paths must lie, or empty if it may name any path
- * @param configured the value of {@code allowed-dirs}: the directories into which links may lead with {@code
- *     follow-links: true}
+ * @param only the absolute directories that the application's configuration may name; empty to allow any
+ * @param configured the {@code allowed-dirs} setting. It restricts the targets of symbolic links even if {@code only}
+ *     is empty, because another user could plant a link
  */
 public record AllowedDirs(Optional<List<Path>> only, List<Path> configured) {
 
@@ -25,10 +21,9 @@ public record AllowedDirs(Optional<List<Path>> only, List<Path> configured) {
     public static final AllowedDirs ANY = unrestricted(List.of());
 
     /**
-     * Returns an instance that lets an application's definition name any path. Symbolic links found below that path are
-     * subject to a separate limit.
+     * Returns an instance that allows any path in an application's definition.
      *
-     * @param configured the value of {@code allowed-dirs}: the directories into which such links may lead
+     * @param configured the {@code allowed-dirs} setting, which still limits where symbolic links may lead
      */
     public static AllowedDirs unrestricted(List<Path> configured) {
         return new AllowedDirs(Optional.empty(), List.copyOf(configured));
@@ -39,12 +34,10 @@ public record AllowedDirs(Optional<List<Path>> only, List<Path> configured) {
     }
 
     /**
-     * Returns an instance that also allows the given path, which the operator has chosen.
+     * Returns an instance that also allows a path chosen by the operator.
      *
-     * <p>If the path is already inside an allowed directory, the list is left unchanged. Adding it would be unsafe,
-     * because a listed path that is a symbolic link makes its target allowed too. If both {@code /srv} and {@code
-     * /srv/site} were listed, anyone who can write to {@code /srv} could gain access to {@code /etc} by turning {@code
-     * /srv/site} into a link to it.
+     * <p>A path inside an allowed directory gets no entry of its own, because we follow symlinks in entries. With an
+     * entry for {@code /srv/site}, anyone who can write to {@code /srv} could expose {@code /etc} through a symlink.
      */
     AllowedDirs with(Path named) {
         return only.filter(
@@ -57,10 +50,9 @@ public record AllowedDirs(Optional<List<Path>> only, List<Path> configured) {
     }
 
     /**
-     * Returns the directories to which an application's storage directory, {@code named}, is confined. This is normally
-     * the same as for its other paths. But even if those are unrestricted, a storage directory configured inside {@code
-     * allowed-dirs} must stay there once symbolic links are resolved. Otherwise, the application could reach other
-     * files by replacing the directory with a link.
+     * Returns where symbolic links may lead for the storage directory {@code named}. A directory inside {@code
+     * allowed-dirs} must not link to anything outside. For example, an application must not expose {@code /etc} by
+     * turning its upload directory into a link.
      */
     public AllowedDirs forStorage(Path named) {
         return only.isEmpty() && configured.stream().anyMatch(named::startsWith) ? of(configured) : this;

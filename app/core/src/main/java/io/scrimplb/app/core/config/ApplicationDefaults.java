@@ -137,11 +137,11 @@ public final class ApplicationDefaults {
     }
 
     /**
-     * Returns the application settings to announce to the parent load balancers, which forward requests to this one.
-     * Built-in defaults are omitted. So are settings that would wrongly take effect twice if both load balancers
-     * applied them to a request.
+     * Returns the application's settings for a parent load balancer, which forwards requests to this one. A request
+     * passes through both load balancers, so settings that must apply only once are omitted. Built-in defaults are
+     * omitted too.
      *
-     * @param own the application's own settings as a JSON object, or null if it has none
+     * @param own the application's own settings as a JSON object, or null
      * @return a JSON object, or empty if nothing is set
      */
     public Optional<String> forParents(String application, @Nullable String own) {

@@ -17,17 +17,13 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An application's configuration on this machine, including details that are not sent to other cluster members.
+ * An application as configured on this machine. A backend that runs an application on two ports has two definitions
+ * with the same name. On a load balancer, each {@code static-backends} entry is one definition.
  *
- * <p>On a backend, each endpoint of an application has its own definition, so several definitions can have the same
- * name. On a load balancer, each entry of {@code static-backends} has one definition.
- *
- * @param application the part that is announced to load balancers
- * @param local the directory or Unix socket to serve, if any. The constructor adds its {@linkplain LocalTarget#content
- *     description} to {@code application}
+ * @param application the part that is sent to load balancers. The constructor adds a description of {@code local}
+ * @param local the directory or Unix socket to serve, if any
  * @param sleep the settings for stopping the application when idle; empty to keep it running
- * @param addresses the addresses to which a {@code static-backends} entry forwards requests. Empty if it needs none,
- *     because {@code local} or a filter produces the responses
+ * @param addresses the servers to which a static backend forwards requests, if any
  */
 public record ApplicationDefinition(
         Application application, Optional<LocalTarget> local, Optional<SleepConfig> sleep, List<HostPort> addresses) {
@@ -92,9 +88,8 @@ public record ApplicationDefinition(
     }
 
     /**
-     * Returns {@code next}, which is about to replace this definition, with this definition's protective settings
-     * added. Examples are access filters and HSTS. A replacement that omits them would otherwise leave the application
-     * unprotected.
+     * Returns {@code next} with this definition's protective settings carried over, such as access filters and HSTS.
+     * This keeps a replacement from accidentally exposing the application.
      */
     public ApplicationDefinition replacedBy(ApplicationDefinition next) {
         Mapping settings = SettingsLayers.replace(next.settings(), settings());

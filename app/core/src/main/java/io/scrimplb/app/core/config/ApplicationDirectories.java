@@ -8,14 +8,10 @@ import java.nio.file.Files;
 import java.util.Optional;
 
 /**
- * Chooses the directory for an application's configuration file.
+ * The two directories in which the configuration files of applications are stored.
  *
- * <p>New files normally go to {@code application-config-dir}. If that directory is missing or read-only, they go to a
- * private directory under the state directory. Files in the private directory are exempt from the {@code allowed-dirs}
- * restriction, so a file also goes there if it needs that exemption.
- *
- * @param common the {@code application-config-dir}
- * @param own the private directory; empty if the process has no state directory
+ * @param common the usual directory, set by {@code application-config-dir}
+ * @param own a private directory inside the state directory, for applications that cannot use the usual one
  */
 public record ApplicationDirectories(Optional<ApplicationDirectory> common, Optional<ApplicationDirectory> own) {
     /** The name of the private directory. */
@@ -43,11 +39,10 @@ public record ApplicationDirectories(Optional<ApplicationDirectory> common, Opti
     }
 
     /**
-     * Chooses the private application directory for a file that fails validation where it is but would pass there. That
-     * directory has fewer restrictions; for example, {@code allowed-dirs} does not apply. Nothing is written to disk.
+     * Assigns a configuration file to the private directory if that fixes its validation errors. For example, only
+     * applications defined there may serve files outside {@code allowed-dirs}. Nothing is written to disk.
      *
-     * @return a copy of {@code file} with a path in the private directory, or {@code file} itself if that is
-     *     unnecessary or would not help
+     * @return a copy with the new path, or else {@code file} itself
      */
     public ApplicationFile privateIfNecessary(ApplicationFile file, String name) {
         if (file.errors().isEmpty() || own.isEmpty()) {

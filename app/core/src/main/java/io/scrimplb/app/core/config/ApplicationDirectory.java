@@ -293,8 +293,7 @@ public final class ApplicationDirectory {
         long bytes = 0;
         for (Map.Entry<String, Path> file : List.copyOf(files.entrySet())) {
             long size = Files.isRegularFile(file.getValue()) ? Files.size(file.getValue()) : 0;
-            // A file above the per-file limit will be rejected anyway, so do not let it use up the limit for all files
-            // together.
+            // An oversized file will be rejected anyway, so do not count it toward the total.
             bytes += size > MAX_FILE_BYTES ? 0 : size;
             if (bytes > MAX_BYTES) {
                 files.remove(file.getKey());
@@ -415,9 +414,8 @@ public final class ApplicationDirectory {
     }
 
     /**
-     * Returns the type used to parse a setting in an application file. This is the key's own type, except for {@code
-     * ca}, which names a file on this host. That key gets a type with deliberately vague error messages, so that the
-     * application's author cannot use them to probe the host's files.
+     * Returns the type for parsing a setting in an application file. The {@code ca} setting gets deliberately vague
+     * error messages, so that it cannot be used to probe this host's files.
      */
     private static ValueType<?> typeOf(Key<?> key, Values siblings) {
         return key.name().equals(ApplicationSchema.CA.name()) ? PemTypes.GUARDED_AUTHORITIES : key.type();

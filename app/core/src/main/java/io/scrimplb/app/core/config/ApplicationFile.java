@@ -111,13 +111,11 @@ public final class ApplicationFile {
     }
 
     /**
-     * Returns a copy of this file with some of an application's settings changed.
-     *
-     * <p>If the file has several entries for the application (one per endpoint), the same change is made to each. It is
-     * therefore an error to change a setting that differs between them, such as the port.
+     * Returns a copy of this file with new settings for all of an application's endpoints. Settings that differ between
+     * the endpoints, such as the port, cannot be changed this way.
      *
      * @param flag the application's name and new values, from the command line
-     * @param settings further new values, which override those in {@code flag}. A null value removes the setting
+     * @param settings further values, which override {@code flag}. A null value removes the setting
      * @throws IllegalArgumentException if the change is not possible
      */
     public ApplicationFile with(ApplicationFlag flag, ObjectNode settings) throws UneditableException {
@@ -269,8 +267,8 @@ public final class ApplicationFile {
             throw new IOException("it is a symbolic link, so edit its target instead");
         } else {
             try (var replacement = new FileReplacement(path(), "")) {
-                // Replacing the file may change its owner to the user that this process runs as. That is acceptable,
-                // because the file stays readable to this process.
+                // Replacing the file may change its owner to the current user. We accept that, because the file stays
+                // readable for us.
                 replacement.write(text());
                 replacement.commit();
             }

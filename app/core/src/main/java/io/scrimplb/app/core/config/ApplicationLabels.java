@@ -26,12 +26,11 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads an application's definition from the labels of a container. A label name is {@code scrimp.} followed by the
- * full name of a configuration key. List elements are separated by commas. Objects are written in YAML or JSON, or as
- * one label for each key.
+ * Reads an application's definition from container labels, such as {@code scrimp.sleep-after}. Each label is named
+ * after a configuration key. Lists are comma-separated. Objects are written in YAML or JSON, or as one label per key.
  *
- * <p>A container inherits labels from its image, which may be untrusted. Labels are therefore not allowed to choose the
- * address that requests are sent to, or to refer to this host's files or environment variables.
+ * <p>Labels can be inherited from an untrusted image. They therefore cannot set the target address or refer to this
+ * host's files or environment variables.
  */
 public final class ApplicationLabels {
     /** The prefix of all labels. */

@@ -49,10 +49,8 @@ public record ApplicationSettings(
     }
 
     /**
-     * Returns whether an application with this filter must have its routes blocked after it stops. Without the block,
-     * requests for a password-protected {@code /admin} could fall through to an unprotected application at {@code /}.
-     *
-     * <p>Every filter that protects the application has this effect, except for a body size limit.
+     * Returns whether this filter requires blocking the application's routes after the application stops. For example,
+     * a password-protected {@code /admin} must not fall through to a public application at {@code /}.
      */
     public static boolean outlastsItsApplication(FilterSpec filter) {
         return filter.protects() && !(filter.unconditional() instanceof BodyLimitFilter);

@@ -78,9 +78,8 @@ public final class ApplicationTarget {
                         + " does not serve files, so it cannot be deployed to a directory; set 'files' in its"
                         + " definition");
             }
-            // The operator chose the new directory, so it is allowed. Add it to allowed-dirs instead of dropping that
-            // restriction altogether. The restriction also covers the php-fpm socket, whose path comes from the less
-            // trusted application file.
+            // The operator may deploy to any directory, so add this one to allowed-dirs. The application's other paths,
+            // such as its php-fpm socket, must stay restricted.
             AllowedDirs allowed = before.allowed().with(PathText.parse(target));
             return application.at(new LocalTarget.Directory(
                     PathText.parse(target),

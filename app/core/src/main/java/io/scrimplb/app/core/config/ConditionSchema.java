@@ -134,11 +134,9 @@ final class ConditionSchema {
     }
 
     /**
-     * Returns the keys in a filter's conditions that cannot be evaluated for a non-HTTP application, such as {@code
-     * paths} and {@code methods}.
+     * Returns the keys in a filter's conditions that require HTTP, such as {@code paths} and {@code methods}.
      *
-     * @param named whether the application's protocol carries a host name, as TLS does. If not, {@code domains} cannot
-     *     be evaluated either
+     * @param named true to allow {@code domains}, for protocols like TLS that carry a host name
      */
     static List<Key<?>> beyondConnections(Values entry, boolean named) {
         List<Values> conditions = new ArrayList<>(entry.find(UNLESS).orElse(List.of()));

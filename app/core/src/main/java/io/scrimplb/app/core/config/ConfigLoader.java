@@ -91,13 +91,10 @@ public final class ConfigLoader {
     }
 
     /**
-     * Applies a backend's {@code only-containers} setting, which is used when the backend shares its configuration file
-     * with a load balancer. The load balancer already serves the applications from that file and from {@code
-     * application-config-dir}, so this method removes them from the backend's configuration. The backend's {@code
-     * --app} flags are not shared, and are therefore kept.
+     * Makes a backend ignore the applications in its configuration file if {@code only-containers} is set. A load
+     * balancer can then use the same file without each application being served twice.
      *
-     * <p>Call this before validation, because the removed settings may refer to files that only the load balancer can
-     * read.
+     * <p>Call this before validation, because the ignored applications may refer to files that the backend cannot read.
      */
     private static Mapping withoutSourcesOfLoadBalancer(Mapping tree) {
         Mapping backend = tree.find(ScrimpSchema.BACKEND_CONFIG, Mapping.class).orElse(null);

@@ -77,11 +77,10 @@ public final class ConfigSchema {
     }
 
     /**
-     * Returns the type that describes the whole configuration file, including the sections of the feature modules.
+     * Returns a description of the whole configuration file, including the sections of feature modules.
      *
-     * <p>To parse a file, use {@link ScrimpSchema#ROOT} and {@link #typeOf} instead. Parsed values are looked up by
-     * {@code Key} constant, and this type replaces some of those constants with copies, so their values would not be
-     * found.
+     * <p>Do not parse with this type, because it contains copies of some {@code Key} constants and lookups will fail.
+     * Use {@link ScrimpSchema#ROOT} and {@link #typeOf} instead.
      */
     ObjectType root() {
         return root;

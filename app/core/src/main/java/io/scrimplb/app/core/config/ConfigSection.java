@@ -52,8 +52,8 @@ public interface ConfigSection {
     /**
      * Returns this section's key in the configuration file.
      *
-     * <p>The key also determines the {@code section} argument of the other methods, which is always an object. If the
-     * key holds an object, they receive that object. If it holds a list, they receive the object that contains the key.
+     * <p>The other methods receive the key's value in their {@code section} parameter. For a key that holds a list,
+     * they receive the enclosing object.
      */
     Key<?> key();
 

@@ -71,12 +71,10 @@ public final class ConfigWarnings {
     }
 
     /**
-     * Checks the logins that {@code auth} filters refer to, and returns warnings. Used to check a configuration before
-     * running it.
+     * Returns warnings about {@code auth} filters that refer to a missing or unsuitable login.
      *
-     * <p>Logins are defined in a load balancer's configuration, so there a warning is returned for each missing or
-     * unsuitable login. A backend's configuration cannot be checked in this way. Its warnings are reminders of which
-     * logins the load balancers must define.
+     * <p>Logins are defined on the load balancers, so a backend cannot check them. On a backend, the warnings only
+     * remind the user to define each login.
      */
     public static List<String> ofLogins(ScrimpConfig config, List<ApplicationDefinition> applications) {
         List<LoginConfig> logins = config.loadBalancer().logins();
@@ -143,9 +141,10 @@ public final class ConfigWarnings {
     }
 
     /**
-     * Warns if an {@code auth} filter refers to a login configuration that is missing or unsuitable. This is
-     * deliberately not an error. An error would make a reload fail and keep the old configuration, in which the
-     * application may have no {@code auth} filter at all.
+     * Warns if an {@code auth} filter refers to a missing or unsuitable login.
+     *
+     * <p>Rejecting the file is less safe than a warning. After a failed reload, the old configuration stays in use,
+     * possibly with no authentication at all.
      */
     private void checkLogins(List<LoginConfig> logins, Values owner, Key<List<Values>> filters, List<String> hosts) {
         for (Values entry : owner.need(filters)) {

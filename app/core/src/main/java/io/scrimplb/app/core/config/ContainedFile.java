@@ -40,9 +40,8 @@ public final class ContainedFile {
     }
 
     /**
-     * Reads a file inside the directory into memory and returns a stream over its content. The file is refused if it is
-     * larger than {@code maxBytes} when opened. If it grows while being read, the content is cut off at {@code
-     * maxBytes} + 1 bytes; the extra byte lets the caller detect the excess.
+     * Reads a file inside the directory into memory. Files larger than {@code maxBytes} are refused. A growing file can
+     * still yield {@code maxBytes + 1} bytes, so the caller should check the length.
      */
     public static InputStream open(Path directory, Path file, int maxBytes) throws IOException {
         return open(directory, file, maxBytes, TimeLimitedReader.FILES);

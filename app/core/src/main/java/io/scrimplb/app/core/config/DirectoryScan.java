@@ -39,8 +39,8 @@ final class DirectoryScan {
      */
     static final Duration SETTLE = Duration.ofMillis(500);
     /**
-     * Some file systems record modification times in steps this large, so two quick writes can get the same timestamp.
-     * A file whose timestamp is less than one step old is therefore reread even if it looks unchanged.
+     * Files modified in the last two seconds are always reread. Some file systems round timestamps to two seconds,
+     * which can hide a second write.
      */
     static final Duration TIME_PRECISION = Duration.ofSeconds(2);
 
@@ -51,12 +51,14 @@ final class DirectoryScan {
     static final Duration MISSING_GRACE = Duration.ofSeconds(5);
 
     /**
-     * When a file becomes invalid, its last valid text is kept in memory. This is the maximum total length of those
-     * texts.
+     * When an edit breaks a file, we keep its last valid text in memory. This limits the total length of those texts.
      */
     static final int MAX_OUTDATED_CHARS = ApplicationDirectory.MAX_BYTES;
 
-    /** The names in a directory are kept in memory only if the directory itself has at most this size. */
+    /**
+     * To save memory, we do not cache the listing of a very large directory. The limit applies to the size that {@code
+     * ls -ld} shows.
+     */
     private static final int MAX_CACHED_DIRECTORY_BYTES = 64 * 1024;
 
     private final ApplicationDirectory directory;
@@ -94,7 +96,7 @@ final class DirectoryScan {
         }
     }
 
-    /** A result without problems, which stays valid until the names in the directory or one of the stamps change. */
+    /** The result of a scan that found no problems. It is reused until a file is added, removed or modified. */
     private record Cached(Reading reading, List<String> names, List<Stamp> stamps) {}
 
     /**
@@ -137,8 +139,8 @@ final class DirectoryScan {
     }
 
     /**
-     * Returns the names in the directory, or null if it cannot be listed. Some network file systems do not update the
-     * timestamp of a directory when a file is added.
+     * Lists the directory's file names, or returns null on failure. We detect new files by comparing these lists,
+     * because the directory's timestamp is unreliable on some network file systems.
      */
     private @Nullable List<String> names() {
         String[] names = directory.path().toFile().list();
@@ -172,18 +174,14 @@ final class DirectoryScan {
         forgetTextsBeyondLimit();
         first = false;
         beforeRestart = Map.of();
-        // Remember the directory's inode from the last successful listing. If a later scan finds the directory empty,
-        // the same inode means that the files were deleted, while a different inode suggests an unmount.
+        // Remember the directory's inode, so that a later scan can tell deleted files from an unmounted file system.
         identity = listing.complete() ? listing.identity() : identity;
         return combined(listing.complete() || !hasApplications() ? listing.problems() : withHint(listing.problems()));
     }
 
     /**
-     * Discards saved file texts that exceed the memory limit.
-     *
-     * <p>When a file becomes invalid, its applications keep running with their last valid definitions. The text of
-     * those definitions is also kept, so that it can be saved and loaded again after a restart. Discarding the text
-     * does not affect the running applications, but they will not survive a restart.
+     * Limits the memory used to keep the last valid version of each broken file. If a file's copy is discarded, its
+     * applications keep running but will not survive a restart.
      */
     private void forgetTextsBeyondLimit() {
         long chars = 0;
@@ -294,11 +292,9 @@ final class DirectoryScan {
     }
 
     /**
-     * Decides which content to use for a file with errors.
-     *
-     * <p>The file may be half written, so nothing changes during the {@link #SETTLE} delay. After that, the errors are
-     * reported. The new content is used if it still defines working applications, as when only a custom error page is
-     * missing. Otherwise the last valid content stays in use.
+     * Decides which content to use for a file with errors. The file may be half written, so the old content stays in
+     * effect for {@link #SETTLE}. After that, we switch only if the new content defines at least one working
+     * application.
      */
     private KnownFile settle(List<Stamp> stamps, FileReading latest, FileReading inForce, Instant since, Instant now) {
         if (!first && Duration.between(since, now).compareTo(SETTLE) < 0) {

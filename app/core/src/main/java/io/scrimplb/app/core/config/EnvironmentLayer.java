@@ -95,8 +95,7 @@ final class EnvironmentLayer {
      */
     Mapping read(Set<String> referenced) {
         Mapping layer = Mapping.empty(ValueOrigin.DEFAULT);
-        // If SCRIMP_A sets a whole object and SCRIMP_A_B sets one of its keys, the latter should win. Sorting by name
-        // achieves that, because later variables override earlier ones.
+        // Sort by name, so that the specific SCRIMP_A_B comes after the general SCRIMP_A and overrides it.
         for (Map.Entry<String, String> variable : new TreeMap<>(environment).entrySet()) {
             String name = variable.getKey();
             if (!name.startsWith(PREFIX) || variable.getValue().isEmpty() || isNoKey(name, variable.getValue())) {

@@ -20,10 +20,10 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * Defines the key {@code error-pages}. In a configuration file, a page can be given as inline HTML or as a file name.
- * {@link InlinedFiles} replaces each file name with the file's content before validation, so this schema needs to
- * accept only HTML. Announcements and admin API requests do not go through that replacement, and therefore cannot make
- * this process read a file.
+ * Defines the key {@code error-pages}. Its values must be inline HTML, because accepting file names could let backends
+ * and API clients read our files.
+ *
+ * <p>Configuration files may still use file names. {@link InlinedFiles} replaces those with the HTML before validation.
  */
 final class ErrorPageSchema {
 

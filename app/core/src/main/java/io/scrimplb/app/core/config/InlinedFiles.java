@@ -146,8 +146,8 @@ final class InlinedFiles {
         if (AuthSchema.AUTH.matches(parent) && AuthSchema.CLIENT_CA.matches(key)) {
             return Optional.of(Kind.AUTHORITIES);
         }
-        // An entry under error-pages counts as a page only if its key is an HTTP status. Pages whose file is missing
-        // are dropped, whereas a security setting that was indented here by mistake must stay and fail validation.
+        // Only status codes like "404" name error pages. Otherwise, an "auth" setting indented under error-pages by
+        // mistake could be dropped as a page with a missing file.
         return ErrorPageSchema.ERROR_PAGES.matches(parent) && ErrorPageSchema.isStatus(key)
                 ? Optional.of(Kind.PAGE)
                 : Optional.empty();

@@ -304,9 +304,8 @@ final class LocalTargetSchema {
     /**
      * Builds a site's rules from its settings.
      *
-     * <p>Paths in rules are relative to {@code dir}, but users may write the full file system path by mistake. A path
-     * that starts with {@code dir} therefore produces a second rule without that prefix. For example, if {@code dir} is
-     * {@code /srv/blog}, writing {@code /srv/blog/uploads} also adds a rule for {@code /uploads}.
+     * <p>Users may write a file system path where a URL path is expected, so both are accepted. For a site in {@code
+     * /srv/blog}, they can write either {@code /uploads} or {@code /srv/blog/uploads}.
      */
     private static SiteRules toRules(Values files, AllowedDirs allowed) {
         String dir = PathText.of(files.need(DIR));

@@ -17,19 +17,17 @@ public final class PathText {
     private static final char UNDECODABLE = '\uFFFD';
 
     /**
-     * Prepended to a path before calling {@code Path.toUri}, which we use only to obtain the bytes of the name. That
-     * method also checks whether the path is a directory, which could block on a slow disk. Under this prefix, the
-     * check fails immediately and harmlessly.
+     * {@code Path.toUri} accesses the file system, so it can block on a slow disk. We avoid this by temporarily
+     * prefixing the path with {@code /dev/null}, where the lookup fails at once.
      */
     private static final String NOWHERE = "/dev/null";
 
     private PathText() {}
 
     /**
-     * Converts text to a path, using UTF-8 if the process's locale cannot represent it.
+     * Converts text to a path, falling back to UTF-8 for characters outside the process's locale.
      *
-     * @throws InvalidPathException if the text is not a valid path, or if it needs UTF-8 but contains U+FFFD, which
-     *     means that the original bytes of the name have been lost
+     * @throws InvalidPathException if the path is invalid, or the fallback finds an already garbled character (U+FFFD)
      */
     public static Path parse(String text) {
         try {

@@ -17,11 +17,9 @@ import org.slf4j.LoggerFactory;
 /**
  * The result of reloading the configuration.
  *
- * @param applied false if the configuration file was rejected as a whole, in which case nothing has changed
- * @param errors one-line error messages. If {@code applied} is true, these are errors that did not stop the reload:
- *     invalid files in {@code application-config-dir}, or {@linkplain LoadedConfig#skipped parts of the configuration
- *     that were skipped}
- * @param needRestart the keys that have changed since startup but take effect only after a restart
+ * @param applied false if the whole file was rejected and nothing changed
+ * @param errors one-line error messages. Even a successful reload can have errors, such as an invalid application file
+ * @param needRestart the changed keys that take effect only after a restart
  */
 public record Reload(boolean applied, List<String> errors, List<String> needRestart) {
     private static final Logger log = LoggerFactory.getLogger(Reload.class);
@@ -103,10 +101,8 @@ public record Reload(boolean applied, List<String> errors, List<String> needRest
     }
 
     /**
-     * Checks whether a change to the setting at {@code path} takes effect only after a restart.
-     *
-     * @return the key to show to the user as requiring a restart, which is {@code path} or a section that contains it;
-     *     empty if no restart is needed
+     * Returns empty if a change to the setting at {@code path} needs no restart. Otherwise, returns the name to show in
+     * the warning: the setting itself or its enclosing section.
      */
     private static Optional<String> fixedKey(String path, Role role, List<String> fixed) {
         if (!path.startsWith(BALANCER)) {

@@ -23,10 +23,10 @@ public record ScrimpConfig(
     }
 
     /**
-     * Returns the tunnel mode to use when this process runs in the given role. For backends, see {@link #tunnel()}.
+     * Returns the tunnel mode for the given role. For backends, see {@link #tunnel()}.
      *
-     * <p>A load balancer can host applications too, and a tunnel lets other load balancers reach those that listen on
-     * loopback. Its mode defaults to {@code auto} if the cluster has a secret, and is always {@code off} otherwise.
+     * <p>A load balancer uses tunnels to share its local applications with other load balancers. This requires a
+     * cluster secret and defaults to {@code auto}.
      */
     public TunnelMode tunnel(Role of) {
         if (of == Role.BACKEND) {
@@ -36,15 +36,13 @@ public record ScrimpConfig(
     }
 
     /**
-     * Returns this backend's tunnel mode. With a tunnel, the backend connects to the load balancer and receives
-     * requests over that connection.
+     * Returns this backend's tunnel mode. A tunnel lets a backend receive requests over its own outgoing connection.
      *
-     * <p>If no mode is configured, the result is {@code auto} in the following cases and {@code off} otherwise:
+     * <p>The default is {@code off}. It is {@code auto} in two cases where direct connections may fail:
      *
      * <ul>
-     * <li>The backend uses a join token. It might then be on a network that load balancers cannot reach.
-     * <li>The backend joins through localhost, with a cluster secret and no explicit bind or advertise address. Its
-     * applications might then listen only on loopback, out of reach of load balancers on other machines.
+     * <li>The backend joined with a token, and may be on a private network.
+     * <li>The backend joined a secured cluster through localhost, and its applications may listen only on loopback.
      * </ul>
      */
     public TunnelMode tunnel() {

@@ -218,8 +218,8 @@ public final class ScrimpSchema {
     }
 
     /**
-     * Fills in, for display, the defaults that differ between load balancers and backends. If it is not known which of
-     * the two the configuration is for, the text gives both defaults.
+     * Fills in role-specific defaults for display. If the role is unknown, shows both the load balancer and the backend
+     * default.
      */
     static List<EffectiveValue> withRoleDefaults(List<EffectiveValue> values, Values root, Optional<Role> role) {
         Optional<Role> known = role.or(() -> role(root));

@@ -97,9 +97,8 @@ public final class SecretChecks {
     }
 
     /**
-     * Returns whether the cluster will require authentication. It will if a secret, join token or invitation is
-     * configured. It also will if no seed provider is configured, because the process then loads or generates a
-     * credential automatically.
+     * Returns whether members must authenticate to join the cluster. The cluster is open only if the configuration has
+     * a seed provider but no secret, token or invitation.
      */
     static boolean isClosed(Values root) {
         return Stream.of(ScrimpSchema.CLUSTER_SECRET, ScrimpSchema.JOIN_TOKEN, ScrimpSchema.INVITATION)

@@ -20,9 +20,8 @@ public record SettingsDocument(Mapping written, List<String> removedFilters, boo
             new SettingsDocument(Mapping.empty(ValueOrigin.DEFAULT), List.of(), true);
 
     /**
-     * Returns {@code lower} overridden by this document. In general, this document's filters are placed after those of
-     * {@code lower}. Among {@code respond} and {@code rewrite} filters, however, the first match wins, so this
-     * document's are placed first to give them priority.
+     * Returns {@code lower} overridden by this document. Most of this document's filters are appended. Its {@code
+     * respond} and {@code rewrite} filters go in front instead, because the first match wins.
      */
     Mapping over(Mapping lower) {
         Mapping first = SettingsLayers.withFilters(
@@ -41,10 +40,10 @@ public record SettingsDocument(Mapping written, List<String> removedFilters, boo
     }
 
     /**
-     * Returns whether these settings use anything that works only with HTTP.
+     * Returns whether any of these settings works only for an HTTP application.
      *
-     * @param named whether the host name is known even without HTTP, as it is from a TLS handshake. If so, a condition
-     *     on the host name does not require HTTP
+     * @param named whether the proxy knows the host name even without HTTP, as it does with TLS passthrough. If so, a
+     *     filter that tests the host name does not need HTTP
      */
     public boolean needsHttp(boolean named) {
         boolean forHttp = new SchemaReader(new ProblemList(), (key, siblings) -> key.type())
@@ -62,8 +61,8 @@ public record SettingsDocument(Mapping written, List<String> removedFilters, boo
     }
 
     /**
-     * Returns the names of this document's settings that apply to connections, which UDP does not have. HTTP-only
-     * settings do not work with UDP either, but callers must check for those separately, with {@code needsHttp}.
+     * Returns the names of the settings that need connections and so cannot work with UDP. Check for HTTP-only settings
+     * separately, with {@code needsHttp}.
      */
     public List<String> notForUdp() {
         return SettingsSchema.names(Setting.Trait.NEEDS_CONNECTIONS).stream()

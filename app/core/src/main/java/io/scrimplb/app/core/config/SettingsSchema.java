@@ -184,10 +184,7 @@ final class SettingsSchema {
             "Also serves the application over plain HTTP, on the port that otherwise redirects to HTTPS."
                     + " Off by default.");
 
-    /**
-     * The filters that apply to all applications. An application cannot replace them as it can other defaults; its own
-     * filters run after them.
-     */
+    /** The filters for all applications. They cannot be overridden, and run before each application's own filters. */
     static final Key<List<Values>> FILTERS =
             Key.of("filters", FilterSchema.FILTERS, "Filters applied, in order, to the requests of all applications.");
 
@@ -264,8 +261,7 @@ final class SettingsSchema {
                     Phase.OBSERVE,
                     PlainHttp.WANTED::equals,
                     wanted -> wanted ? List.of(PlainHttp.WANTED) : List.of()),
-            // In a tree of load balancers, the child applies these filters. NOT_FOR_PARENTS keeps them from being
-            // announced to its parents, which would apply them a second time.
+            // Hide these filters from parent load balancers, so that they are not applied twice.
             Setting.filter(
                             FILTERS,
                             Phase.PROCESS,

@@ -32,12 +32,11 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Parses the configuration documents that all load balancers share. They follow the same schema as the configuration
- * file. Not thread-safe.
+ * Parses the configuration documents shared by all load balancers, using the schema of the configuration file. Not
+ * thread-safe.
  *
- * <p>The reader returns the valid parts of the documents along with any problems. When an operator submits a change,
- * problems cause it to be rejected. For documents that are already stored, the valid parts are used, because a newer
- * release on another load balancer may have written settings that this release does not know.
+ * <p>The result contains both the valid settings and any problems. Callers can thus reject an operator's faulty change,
+ * yet tolerate unknown settings stored by a newer release.
  */
 public final class SharedConfigReader {
     // The only valid names for documents of the kind "defaults".

@@ -126,9 +126,8 @@ public final class TlsSchema {
     }
 
     /**
-     * Reports an error if the HTTPS redirect would send clients to port 443 while {@code plain-ports} disables TLS on
-     * that port. Call this if certificates are ordered automatically. With certificate files, the regular validation
-     * includes this check.
+     * Reports an error if clients are redirected to HTTPS but {@code plain-ports} disables TLS on port 443. Call this
+     * when automatic certificates are enabled.
      */
     public static void checkPortsForOrdering(Values balancer, ProblemList problems) {
         // If certificate files are configured, check() calls checkRedirectTarget. Calling it here too would report the
@@ -171,8 +170,8 @@ public final class TlsSchema {
     }
 
     /**
-     * Returns whether the configuration guarantees an open plain HTTP port, either for the HTTPS redirect or for a
-     * static backend. A port that a cluster member asks for at run time is no guarantee, since that member may leave.
+     * Returns whether the configuration keeps a plain HTTP port open permanently. Ports opened for cluster members do
+     * not count, because members can leave.
      */
     public static boolean answersPlainHttp(Values balancer) {
         return redirects(balancer)

@@ -26,8 +26,8 @@ public final class TokenFlags {
     /** Allows all domains. */
     public static final List<String> ANY_DOMAIN = List.of();
     /**
-     * Allows all ports by listing the whole range. An empty list is not used for this, because a token that lists no
-     * restrictions at all would be mistaken for the credential of a fully trusted member.
+     * Allows all ports. This must not be an empty list, because a token that lists no restrictions is treated as fully
+     * trusted.
      */
     public static final List<PortRange> ANY_PORT = List.of(PortRange.ALL);
 

@@ -177,8 +177,8 @@ public final class UnreadableDefinitions {
             mayHaveDomain |= meaning.isEmpty();
         } else if (Set.of(DOMAINS, PATHS, LISTEN_PORT).contains(key)
                 && levels.stream().noneMatch(level -> CONDITIONS.contains(level.token()))) {
-            // Outside a filter condition, these keys belong at the top level. This one is probably nested only because
-            // of a missing bracket or wrong indentation, so accept it anyway.
+            // A key like "domains" does not belong this deep. It probably ended up here through wrong indentation or a
+            // missing bracket, so treat it as a top-level key.
             meaning = key;
         }
         if (key.equals(NAME) && meaning.equals(NAME) && name.isPresent()) {

@@ -125,10 +125,8 @@ public final class ChallengeDns {
     /**
      * Returns the target of the CNAME record at {@code name}, or empty if there is none.
      *
-     * <p>The lookup may return a CNAME that really comes from a wildcard such as {@code *.example.com}. A wildcard
-     * matches only names that have no records, so it stops matching once the DNS provider adds our TXT record at {@code
-     * name}. Such a CNAME is therefore ignored. With the built-in name server, no record is added at a provider, so
-     * every CNAME counts.
+     * <p>With an external DNS provider, wildcard CNAMEs such as {@code *.example.com} are ignored. Wildcards apply only
+     * to names without records, and we are about to create a TXT record at {@code name}.
      */
     private Optional<String> aliasOf(String name) throws IOException {
         Optional<String> alias = lookups.alias(name);
@@ -177,10 +175,10 @@ public final class ChallengeDns {
     }
 
     /**
-     * Waits until the record is visible on each of the zone's name servers that this machine can reach.
+     * Waits until the record is visible on the zone's name servers.
      *
-     * <p>A server that does not answer the first query is treated as unreachable, because a firewall or NAT may be in
-     * the way. If all are unreachable, this method waits until the recursive resolvers return the record instead.
+     * <p>Servers that ignore our first query are skipped, since a firewall may be in the way. If no server answers, the
+     * recursive resolvers are polled instead.
      */
     public void await(TxtRecord record) throws IOException, InterruptedException {
         long start = time.nanos();

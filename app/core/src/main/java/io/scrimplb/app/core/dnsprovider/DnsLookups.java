@@ -122,8 +122,8 @@ final class DnsLookups {
     }
 
     /**
-     * Returns whether a lookup through the recursive resolvers finds the record. This can be false for a record that
-     * exists, if they have cached an earlier answer that it did not.
+     * Returns whether the recursive resolvers can see the record. They may miss a new record because of a cached
+     * negative answer.
      */
     boolean atResolvers(TxtRecord record) {
         try {

@@ -34,10 +34,9 @@ interface RecordListStore extends ProviderStore {
     JsonApi api();
 
     /**
-     * Lists the records with the given name and type, whatever their TTL.
+     * Lists all records with the given name and type.
      *
-     * @param ttlSeconds the TTL that the records should have, used to mark those that need updating and to build the
-     *     update requests
+     * @param ttlSeconds the desired TTL. Records with another TTL are marked for update
      */
     Listing list(String zone, String name, String type, long ttlSeconds) throws IOException;
 

@@ -101,12 +101,10 @@ public final class FeatureContext {
     }
 
     /**
-     * Adds a check that passes, by returning an empty list, once a feature has synchronized its state with the other
-     * load balancers.
+     * Adds a readiness check that fails until a feature has received the current state from the other load balancers.
+     * After startup or a process pause, client requests wait up to a few seconds for this check to pass.
      *
-     * <p>While the check fails, the process reports "not ready". If the process has just started or has been frozen for
-     * a while, it also holds client requests until the check passes, for a few seconds at most, so as not to serve them
-     * from stale state.
+     * @param check supplies the reasons why the feature is not up to date, or an empty list if it is
      */
     public void addCatchUpCheck(Supplier<List<String>> check) {
         catchUpChecks.add(check);

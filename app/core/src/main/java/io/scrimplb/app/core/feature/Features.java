@@ -25,13 +25,12 @@ public final class Features implements AutoCloseable {
     private volatile boolean released;
 
     /**
-     * Creates the lifecycle manager. The lists {@code starting}, {@code leaving} and {@code stopping} each give the
-     * order of the features in one phase. Each must contain {@link #OTHERS}, which marks the position of the features
-     * that it does not name.
+     * Defines the order in which the features are started and stopped.
      *
-     * @param all all features, in the order in which they are opened
-     * @param stopping the order in which features are released and closed
-     * @throws IllegalArgumentException if one of the three lists lacks {@code OTHERS}
+     * @param all all features, in opening order
+     * @param stopping the order for releasing and closing
+     * @throws IllegalArgumentException unless {@code starting}, {@code leaving} and {@code stopping} each contain
+     *     {@link #OTHERS}, which marks the position of all unlisted features
      */
     public Features(List<Feature> all, List<Feature> starting, List<Feature> leaving, List<Feature> stopping) {
         this.all = List.copyOf(all);

@@ -9,12 +9,10 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * One part of a request or answer between load balancers, small enough to fit in a message. Most requests and answers
- * consist of a single chunk.
+ * A message-sized part of a request or answer between load balancers. Usually there is only one part.
  *
- * @param call the number that the requesting load balancer assigned to the request
- * @param hash the hash code of the text before it was split. A request that is sent twice may get two different answers
- *     with the same {@code call}, and the hash tells their chunks apart
+ * @param call the request number, assigned by the requester
+ * @param hash the hash code of the whole text. It keeps different answers to a resent request from being mixed
  * @param index the position of this chunk, counted from 0
  */
 record Chunk(long call, int hash, int index, int count, String text) {
@@ -75,10 +73,9 @@ record Chunk(long call, int hash, int index, int count, String text) {
         private final NavigableMap<Integer, Chunk> chunks = new TreeMap<>();
 
         /**
-         * Adds a chunk, and returns the whole text once all of its chunks have arrived.
+         * Adds a chunk, and returns the whole text once it is complete.
          *
-         * @param maxChars the approximate limit on the text's length, to bound memory use. A text is ignored if it has
-         *     more chunks than one of this length would need
+         * @param maxChars the approximate length limit; longer texts are ignored
          */
         Optional<String> add(Chunk chunk, int maxChars) {
             if (chunk.count == 1) {

@@ -7,15 +7,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * A hybrid logical clock (Kulkarni et al., 'Logical Physical Clocks', 2014) for ordering changes to shared state. A new
- * timestamp is later than every timestamp that the writer has seen. Thread-safe.
+ * Creates timestamps for ordering changes, even when the load balancers' clocks disagree. This is a hybrid logical
+ * clock (Kulkarni et al., 'Logical Physical Clocks', 2014). Thread-safe.
  *
- * <p>Each load balancer remembers the offsets of its peers' clocks, and takes its timestamps from whichever clock is
- * furthest ahead. The offsets remain usable during a network partition, so changes on both sides are still ordered
- * correctly.
+ * <p>A new timestamp is later than all known ones, and follows the clock that is furthest ahead. For example, if a peer
+ * is five seconds ahead, we add five seconds even while that peer is unreachable.
  *
- * <p>Each load balancer reports only its own wall clock to its peers, never the adjusted time. Otherwise they would
- * keep passing a fast clock's time to each other even after that clock was corrected.
+ * <p>We tell peers only our unadjusted time. Otherwise, those five seconds could keep circulating after the wrong clock
+ * has been fixed.
  */
 public final class HybridClock {
     private final InstantSource wall;

@@ -31,8 +31,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Carries all messages to and from the other load balancers. Thread-safe.
  *
- * <p>Outgoing messages are dropped until we have received the first list of cluster members. A feature that subscribes
- * to both messages and membership changes with the same worker receives them in the order in which they arrived.
+ * <p>Outgoing messages are dropped until the first list of cluster members arrives. To receive messages and membership
+ * changes in arrival order, subscribe to both with the same worker.
  */
 public final class Peers implements MembershipEvents {
     private static final Logger log = LoggerFactory.getLogger(Peers.class);

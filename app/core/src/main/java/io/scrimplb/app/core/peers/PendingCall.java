@@ -24,10 +24,7 @@ final class PendingCall<Q, A> {
     /** The members that have neither answered nor left, by id. */
     private final Map<String, Chunk.Assembler> awaited = new LinkedHashMap<>();
 
-    /**
-     * The members that have sent part of their answer since the request was last sent. The request is resent
-     * periodically to members that have not answered, but the next resend skips these, since their answer is under way.
-     */
+    /** The members whose answers are still arriving. The next resend of the request skips them. */
     private final Set<String> sending = new HashSet<>();
 
     private final Map<Member, String> answers = new LinkedHashMap<>();

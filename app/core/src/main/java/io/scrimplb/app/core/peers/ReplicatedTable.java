@@ -256,9 +256,8 @@ public final class ReplicatedTable<V> implements AutoCloseable {
                 return;
             }
             Optional<PeerView> view = peers.view();
-            // A peer counts as successful if it is in "answered" but not in "failures". Answers may still be arriving,
-            // and each updates "failures" first. Copy "answered" first, so that we cannot see a peer's answer but miss
-            // its failure.
+            // Copy "answered" before "failures". Arriving answers update them in the opposite order, so we cannot
+            // mistake a failure for a success.
             Set<String> finished = Set.copyOf(answered);
             Map<String, String> reasons = new HashMap<>(failures);
             localFailure.ifPresent(

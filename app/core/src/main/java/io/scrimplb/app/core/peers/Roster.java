@@ -44,9 +44,8 @@ public final class Roster implements AutoCloseable {
     static final int MAX_ENTRIES = 50;
 
     /**
-     * The table that load balancers use to exchange rosters, with a whole roster in one entry. A roster is fetched even
-     * if its members have not changed, because it also carries the sender's current time, which keeps the peers'
-     * logical clocks in step.
+     * Defines how load balancers exchange their lists of known peers. These messages also keep the logical clocks in
+     * sync, so they are sent even when no list has changed.
      */
     private static final TableDefinition<RosterMessage> DEFINITION = TableDefinition.of(
                     "roster", RosterMessage.CODEC.lines(), message -> "roster")
@@ -142,8 +141,7 @@ public final class Roster implements AutoCloseable {
         present = new HashMap<>();
         view.all().forEach(member -> present.put(address(member), member));
         view.joined().forEach(this::activate);
-        // We track processes that have left the cluster but may still be finishing requests. If a new member joins with
-        // the address and port of such a process, take that as a sign that the process has exited.
+        // If a new member reuses a departed process's address and port, assume that the old process has exited.
         view.joined()
                 .forEach(member ->
                         finishing.values().removeIf(one -> one.address().equals(address(member))));
@@ -311,11 +309,9 @@ public final class Roster implements AutoCloseable {
     }
 
     /**
-     * Returns the load balancers that have left the cluster without announcing either a shutdown or a handover to a new
-     * process.
+     * Returns the load balancers that have left the cluster without notice.
      *
-     * @return a map from each load balancer's display name to the name or address by which {@link #forget} identifies
-     *     it
+     * @return the names or addresses to pass to {@link #forget}, keyed by display name
      */
     public synchronized Map<String, String> lost() {
         Map<String, String> lost = new TreeMap<>();
@@ -353,11 +349,10 @@ public final class Roster implements AutoCloseable {
     }
 
     /**
-     * Reports which load balancers have saved a change made here, and why the others have not. This load balancer
-     * counts as having saved it unless its own ID is in {@code reasons}.
+     * Reports which load balancers have saved a change, and why the others have not.
      *
-     * @param stored the IDs of the peers that have saved the change
-     * @param reasons the failures, as a map from load balancer ID to error message
+     * @param stored the IDs of the peers that have saved the change. Our own ID is implied
+     * @param reasons error messages by load balancer ID. These override {@code stored}
      */
     public synchronized Replication replication(Set<String> stored, Map<String, String> reasons) {
         Set<String> on = new HashSet<>();
@@ -377,8 +372,8 @@ public final class Roster implements AutoCloseable {
             return new Replication(Set.of("this load balancer"), missing, true);
         }
         if (entries.size() == 1 && missesSeed.getAsBoolean()) {
-            // The roster lists no peers, but it may be incomplete, for example if our disk was wiped. One of the seed
-            // addresses is unreachable, so assume that there is a peer at that address and that it lacks the change.
+            // We seem to be the only load balancer, but one of the configured seed addresses is unreachable. Another
+            // load balancer may exist there, so report that it has not received the change.
             missing.put("a load balancer at a seed", "cannot be reached");
         }
         return new Replication(on, missing);

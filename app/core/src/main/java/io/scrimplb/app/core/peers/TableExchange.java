@@ -53,10 +53,7 @@ final class TableExchange<V> {
      */
     private static final int MAX_PAGE_ENTRIES = 400;
 
-    /**
-     * An unanswered request is resent until it times out. The resend interval is chosen so that at least this many
-     * attempts fit within the timeout.
-     */
+    /** The minimum number of times to send an unanswered request before timing out. */
     private static final int ATTEMPTS = 20;
 
     private static final Duration MAX_RESEND_INTERVAL = Duration.ofMillis(500);
@@ -75,17 +72,13 @@ final class TableExchange<V> {
     private record Digests(List<Long> shards) {}
 
     /**
-     * Asks a peer for those entries in a key range that the requester lacks. The reply includes the key after which the
-     * requester should continue.
+     * Asks a peer for the entries that we are missing in a range of keys.
      *
-     * <p>If {@code summed} is true, the peer only compares checksums and sends no entries. On a match, it replies with
-     * the key {@code last}, so the range is skipped. Otherwise it replies with {@code after}, so the range is requested
-     * again.
-     *
-     * @param after the exclusive start of the range
-     * @param last the inclusive end of the range, or empty for the end of the shard
-     * @param known the hashes of the entries that the requester already has
-     * @param summed whether {@code known} holds just the sum of the hashes
+     * @param after the range starts after this key
+     * @param last the last key in the range, or empty to continue to the end of the shard
+     * @param known the hashes of the entries that we already have
+     * @param summed if true, {@code known} holds one checksum for the whole range. The peer then answers only whether
+     *     its own checksum matches
      */
     private record PageRequest(int shard, String after, String last, List<Long> known, boolean summed) {
         PageRequest {
@@ -144,12 +137,11 @@ final class TableExchange<V> {
     private Worker.Scheduled pauseChecks = Worker.Scheduled.NONE;
 
     /**
-     * What is needed to decide whether a table is up to date, for tables without which the load balancer must not serve
-     * clients.
+     * Keeps the load balancer from reporting "ready" until this table is up to date.
      *
-     * @param isCaughtUp tests whether this load balancer has received all shared state. From then on, it stays ready
-     *     while it fetches the entries of a newly joined peer
-     * @param roster lists the unreachable load balancers, whose changes may be missing from the table
+     * @param isCaughtUp whether the initial sync has finished. From then on, readiness does not wait for newly joined
+     *     peers
+     * @param roster lists the unreachable load balancers, whose changes we may have missed
      */
     record Readiness(BooleanSupplier isCaughtUp, Roster roster) {}
 
@@ -187,8 +179,7 @@ final class TableExchange<V> {
     /**
      * Starts exchanging entries with the peers.
      *
-     * @param gate used to decide when the table has caught up with the peers, so that the load balancer may report
-     *     itself ready; null if readiness does not depend on this table
+     * @param gate delays the load balancer's readiness until this table is up to date; null for no delay
      */
     void open(@Nullable Readiness gate) {
         readiness = gate;
@@ -274,9 +265,8 @@ final class TableExchange<V> {
     }
 
     /**
-     * Returns whether to watch for process pauses, such as VM migrations, during which the table may miss updates. This
-     * is needed only if there are other load balancers, and this one must have an up-to-date table to report itself
-     * ready. May be called on any thread.
+     * A suspended process, as in a VM migration, misses updates from other load balancers. Returns whether such a gap
+     * can affect our readiness and must therefore be detected. May be called on any thread.
      */
     private boolean needsPauseChecks() {
         Readiness gate = readiness;
@@ -365,11 +355,10 @@ final class TableExchange<V> {
     }
 
     /**
-     * Compares the checksums that a peer sends periodically with the local table, and fetches the peer's entries on a
-     * mismatch.
+     * Fetches a peer's entries if its checksums differ from ours.
      *
-     * <p>On a match, the table is deliberately not marked as up to date. If this process was paused, the checksums may
-     * have been waiting in a queue while the peer's table changed.
+     * <p>A match deliberately does not mark our table as up to date. The checksums could be old, for example if this
+     * process has been suspended.
      */
     private void receiveOffer(Member sender, Digests offered) {
         withShards(local -> {
@@ -455,8 +444,8 @@ final class TableExchange<V> {
             return Peers.noAnswer();
         }
         if (request.mutual() && silent.remove(requester.id())) {
-            // This peer did not answer our earlier requests, perhaps because it did not have the table yet. Its own
-            // request shows that it has the table now, so try again to fetch its entries.
+            // We gave up on this peer because it did not answer. Now that it has contacted us, try again to fetch its
+            // entries.
             new Comparison(requester).start(false);
         } else if (request.mutual() && others.contains(requester)) {
             compareWith(requester);
@@ -522,8 +511,8 @@ final class TableExchange<V> {
         }
 
         private void askForDigests(boolean mutual) {
-            // Requests are normally resent until they are answered or time out. A peer that has ignored us before might
-            // not have this table at all, so skip the resending, unless we need the table in order to become ready.
+            // A peer that ignored our last request may not have this table at all. Turn off retries for that peer,
+            // unless our readiness depends on the table.
             boolean once = readiness == null && silent.contains(peer.id());
             ask(
                     once ? digestQuestion.withResendInterval(Duration.ZERO) : digestQuestion,
@@ -531,8 +520,7 @@ final class TableExchange<V> {
                     answer -> {
                         digests = answer.shards();
                         if (isStale()) {
-                            // This process was paused and may have missed changes. The pause detector keeps us "not
-                            // ready" for a limited time only. Since this peer is answering, stay "not ready" until its
+                            // This process was paused and may have missed changes. Stay "not ready" until this peer's
                             // entries have arrived.
                             awaited.add(peer.id());
                         }

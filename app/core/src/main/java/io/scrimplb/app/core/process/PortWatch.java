@@ -80,9 +80,9 @@ public final class PortWatch<T> {
         boolean done;
 
         /**
-         * The machine-wide socket totals ({@link SocketTable#counts}) when the program was last found listening. If
-         * they are unchanged at the next check, its socket is probably still open, and the search of the kernel's
-         * socket table can be skipped.
+         * The number of sockets on this machine when the program was last seen listening; see {@link
+         * SocketTable#counts}. While the number stays the same, the program is probably still listening, so we can skip
+         * a full search.
          */
         String counts = "";
 
@@ -178,9 +178,8 @@ public final class PortWatch<T> {
             }
             target.counts = "";
             if (isInTables(target, tables)) {
-                // Remember how many sockets the machine has. If the numbers are the same at the next check, we assume
-                // that the program is still listening and skip the lookup. Do this only for TCP, because a UDP socket
-                // can stop listening without affecting the numbers.
+                // Searching the socket table is expensive, so later checks skip it while the number of TCP sockets
+                // stays the same. We have no such shortcut for UDP.
                 target.counts = target.udp ? "" : counts;
                 target.listedNanos = nowNanos;
                 found(program, target, Prober.Result.LISTENING, nowNanos);

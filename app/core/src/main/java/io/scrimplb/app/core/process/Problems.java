@@ -12,9 +12,8 @@ import java.util.function.Supplier;
 /**
  * Holds one component's current problems, and remembers when each was first seen. Thread-safe.
  *
- * <p>Some problems name a condition of their subject, such as "down". Two reports with the same subject and condition
- * are the same problem, even if their messages differ. Problems that name no condition are compared by subject and
- * message.
+ * <p>Two reports are the same problem if they have the same subject (such as "blog") and condition (such as "down"). If
+ * no condition is given, their messages are compared instead.
  */
 public final class Problems implements Supplier<List<Problem>> {
     /** Maximum number of problems kept by {@link #report}. The oldest is evicted first. */

@@ -39,7 +39,7 @@ public final class SocketTable {
     private static final int WORD_DIGITS = 8;
     private static final String IN_USE = "inuse ";
 
-    /** The number of bytes at the start of {@code sockstat} that include the count of TCP sockets. */
+    /** We read only the first 64 bytes of {@code sockstat}, because the TCP socket count is near the top. */
     private static final int COUNTS_BYTES = 64;
 
     private SocketTable() {}

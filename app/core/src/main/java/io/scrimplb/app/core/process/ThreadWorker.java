@@ -30,8 +30,8 @@ final class ThreadWorker implements Worker {
         this.name = name;
         this.failures = new FailureLog(name);
         this.executor = new ScheduledThreadPoolExecutor(1, this::newThread, new ThreadPoolExecutor.DiscardPolicy());
-        // The constructor sets only the core pool size. Set the maximum too, so that tasks never overlap. Otherwise a
-        // race in the executor can start two threads to replace an idle one that is just exiting.
+        // Cap the pool at one thread, so that tasks never overlap. With only the core size set, a race can start two
+        // threads when an idle thread exits.
         executor.setMaximumPoolSize(1);
         executor.setKeepAliveTime(IDLE_SECONDS, TimeUnit.SECONDS);
         executor.allowCoreThreadTimeOut(true);

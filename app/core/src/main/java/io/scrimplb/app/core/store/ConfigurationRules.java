@@ -40,8 +40,8 @@ public interface ConfigurationRules {
     }
 
     /**
-     * Blocks for up to a few seconds until the current configuration has taken effect. Returns false on timeout. Unlike
-     * the validation methods, this method is never called on the store's thread, where blocking is forbidden.
+     * Waits up to a few seconds for the current configuration to take effect. Returns false on timeout. Blocking is
+     * safe, because this method never runs on the store's thread.
      */
     default boolean awaitInForce() {
         return true;

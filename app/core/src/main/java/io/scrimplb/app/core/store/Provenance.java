@@ -3,13 +3,11 @@ package io.scrimplb.app.core.store;
 import java.util.List;
 
 /**
- * Records how a revision was created, so that the embedded store can merge concurrent changes. The database store does
- * not save this record.
+ * Records how a revision was created, for example by an edit or a merge. Only the embedded store saves this
+ * information, which it needs for merging concurrent changes.
  *
- * <p>When two load balancers write the same key, the later write wins. A diff does not reveal every write, however: a
- * key may have been set to the value that it already had. For an edit, {@code keys} therefore lists such writes.
- *
- * <p>The revision that loses is kept as a conflict. For a conflict, {@code keys} lists the keys that were overridden.
+ * <p>For an edit, {@code keys} lists the settings that the user set to their existing value, since a diff misses those.
+ * For a revision that lost a conflict, {@code keys} lists the settings that were overwritten.
  *
  * @param keys JSON pointers (RFC 6901); the empty pointer means the whole document
  */

@@ -108,9 +108,8 @@ public record Revision(
         add(all, author);
         add(all, Long.toString(time.toEpochMilli()));
         add(all, comment);
-        // For a conflict revision, also hash the keys listed in its provenance. No other revision's ID may depend on
-        // its provenance, because migrating to the database drops that field and must not change IDs. Conflict
-        // revisions are never migrated.
+        // IDs must survive a migration to the database, which does not store the provenance field. So hash this field
+        // only for conflict revisions, which are never migrated.
         if (provenance.kind() == Provenance.Kind.CONFLICT) {
             provenance.keys().forEach(lost -> add(all, lost));
         }

@@ -7,9 +7,8 @@ import java.util.Map;
  * Divides a resource among applications and clients, so that heavy users always leave room for light users.
  * Thread-safe.
  *
- * <p>Each reservation counts toward the usage of both an application and a client. It is granted only if, afterwards,
- * {@code free >= application's usage + client's usage}. A lone client of one application can therefore take a third of
- * the capacity, and an application with many clients almost half. Both get less when others use the resource too.
+ * <p>One client can take at most a third of the capacity, and one application almost half. These shares shrink as
+ * others use the resource.
  */
 public final class Quota {
     private final Map<String, Long> ofApplication = new HashMap<>();

@@ -40,8 +40,8 @@ public final class TemporaryFiles {
         REQUIRED,
 
         /**
-         * The request can proceed without the file. Such a file is refused once usage reaches half of the limits on
-         * temporary files, which leaves the other half for {@code REQUIRED} files.
+         * The request can proceed without the file. Optional files must leave half of the capacity free for required
+         * files.
          */
         OPTIONAL;
 

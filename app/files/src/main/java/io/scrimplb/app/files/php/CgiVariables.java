@@ -126,15 +126,11 @@ final class CgiVariables {
     }
 
     /**
-     * Adds the path variables. If the request path was rewritten, REQUEST_URI and SCRIPT_NAME depend on the kind of
-     * rewrite.
+     * Adds the path variables, such as REQUEST_URI and SCRIPT_NAME.
      *
-     * <p>If the rewrite only leads to the script or its directory, they are based on the client's original path.
-     * Frameworks derive their public base URL from these variables.
-     *
-     * <p>If the rewrite confines the client to one part of the application, for example by changing {@code /} to {@code
-     * /public/}, they are based on the rewritten path. Frameworks also route by REQUEST_URI, so the original path would
-     * let the client reach the rest of the application.
+     * <p>PHP normally gets the path that the client requested, so that generated links are correct. A rewrite that
+     * confines clients to a prefix like {@code /public/} is an exception. PHP then gets the rewritten path, so that
+     * clients cannot reach pages outside the prefix.
      */
     private static void addPaths(
             Map<String, String> variables, String target, PhpScript script, ScriptContext.Mount mount) {

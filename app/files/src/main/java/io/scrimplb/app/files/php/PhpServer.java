@@ -92,8 +92,8 @@ public final class PhpServer {
     }
 
     /**
-     * Answers the request that {@code call} represents by running a PHP script. Must be invoked on the event loop, from
-     * a callback or task that {@code call} is running.
+     * Answers a request by running a PHP script. Call this on the event loop, from one of {@code call}'s callbacks or
+     * tasks.
      */
     public void run(LoopCall call, PhpScript script, InternalRedirect redirect) {
         RequestInfo request = call.request();
@@ -241,11 +241,10 @@ public final class PhpServer {
     }
 
     /**
-     * Checks php-fpm's Unix socket and returns any problem with it. Returns empty if php-fpm is reached over TCP.
-     * Blocks.
+     * Returns any problem with php-fpm's Unix socket. Always empty for TCP. Blocks.
      *
-     * <p>For either kind of address, this method also makes a test connection if the last connection failed. Load
-     * balancers may stop sending requests after a failure, so we would not otherwise notice that php-fpm has recovered.
+     * <p>After a connection failure, this also tests whether php-fpm has recovered. We cannot rely on requests for
+     * that, because load balancers may have stopped sending them.
      */
     public Optional<Problem> check() {
         if (stopped || ofConnection.get().isPresent()) {

@@ -52,8 +52,8 @@ final class Spool {
     private long writePosition;
 
     /**
-     * The size of the buffer that a background thread is currently reading from or writing to the file, or 0 if there
-     * is none. While this is nonzero, no other thread may access the file.
+     * The size of the background read or write in progress, or 0 for none. No other thread may access the file during
+     * that operation.
      */
     private int busyBytes;
 
@@ -61,9 +61,8 @@ final class Spool {
     private long countedBytes;
 
     /**
-     * The amount of data in memory at which the spool is full. A lower limit applies while memory is scarce, but it
-     * takes effect only when data is next added. If it dropped at any other time, the spool could become full without
-     * the writer noticing.
+     * The size limit of the memory buffer, which is lowered when memory is scarce. Only add() changes the limit, so
+     * that the buffer cannot unexpectedly become full between two writes.
      */
     private int maxTailBytes = MEMORY_BYTES;
 
@@ -183,8 +182,7 @@ final class Spool {
             }
             piece = tail.readSlice(Math.min(pieceBytes(), tail.readableBytes()));
             if (tail.readableBytes() <= SCARCE_BYTES) {
-                // So few bytes remain that they will never be spilled to the file, yet they would keep the whole buffer
-                // in memory. Copy them to a small buffer, so that the large one can be freed.
+                // Copy the last few bytes to a small buffer, so that the large buffer can be freed.
                 tail = tail.isReadable() ? allocate(tail.readableBytes()).writeBytes(tail) : Unpooled.EMPTY_BUFFER;
             }
         }

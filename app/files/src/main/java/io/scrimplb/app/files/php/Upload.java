@@ -41,8 +41,8 @@ final class Upload {
     }
 
     /**
-     * Takes the next step of the upload: writes the buffer to disk if it is full, and otherwise reads more from the
-     * client. The two never overlap, so all disk writes have finished by the time the end of the body is read.
+     * Reads more of the upload, or writes the buffer to disk if it is full. Reading pauses until the write has
+     * finished.
      */
     private void proceed() {
         call.holdMemory(body.memoryBytes());

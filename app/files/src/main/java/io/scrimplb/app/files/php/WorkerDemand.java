@@ -38,9 +38,10 @@ public final class WorkerDemand {
     }
 
     /**
-     * Starts tracking a PHP request. If the returned promise is not completed soon, the request is assumed to be
-     * waiting for a free php-fpm worker. The caller must therefore complete the promise, on {@code loop}, as soon as
-     * the script produces output or the request ends.
+     * Tracks a PHP request, to detect when all php-fpm workers are busy. A request with no output after 500 ms is
+     * assumed to be waiting for a worker.
+     *
+     * @return a promise that the caller must complete on {@code loop} at the first output, or when the request ends
      */
     Promise<Boolean> addRequest(EventLoop loop) {
         Promise<Boolean> served = loop.newPromise();

@@ -19,8 +19,7 @@ import java.util.Optional;
 
 /**
  * Checks one request against a site's {@code .htaccess} files and its {@code internal} and {@code no-scripts-in}
- * settings. If the requested path leads through symlinks, the rules are checked for each symlink as well as for the
- * file that it resolves to, so that symlinks cannot bypass them.
+ * settings. Both symlinks and their targets are checked, so a symlink cannot bypass the rules.
  */
 final class AccessRules {
 
@@ -77,8 +76,8 @@ final class AccessRules {
     }
 
     /**
-     * Returns whether {@code directory} contains at least one of the files in {@code places} and is neither the site's
-     * root directory nor an ancestor of it.
+     * Returns whether a request leads into {@code directory}, either directly or through a symlink. Always returns
+     * false if {@code directory} is the document root or one of its parents.
      */
     private boolean passesThrough(List<Place> places, Path directory) {
         try {

@@ -28,7 +28,7 @@ final class BackgroundChecksums {
     /** Maximum number of files waiting for a checksum. Further files are skipped until they are requested again. */
     static final int MAX_PENDING = 64;
 
-    /** The limit for one IPv4 address or IPv6 network. A file counts for the client that requested it first. */
+    /** Maximum number of files that one client (an IPv4 address or IPv6 network) may add to the queue. */
     static final int MAX_PENDING_PER_CLIENT = MAX_PENDING / 8;
 
     /**
@@ -46,7 +46,10 @@ final class BackgroundChecksums {
 
     private final Set<Stamp> pending = new HashSet<>();
 
-    /** The unfinished files of each client. The first job of the first client is the one in progress. */
+    /**
+     * The files waiting for a checksum, grouped by the client that requested them. Clients take turns, and we always
+     * work on the first client's first file.
+     */
     private final Map<Long, Deque<Job>> jobsByClient = new LinkedHashMap<>();
 
     /**
@@ -98,8 +101,7 @@ final class BackgroundChecksums {
             job.checksum().add(file, job.position(), end);
             valid = Stamp.of(job.entry()).equals(job.stamp());
         } catch (IOException unreadable) {
-            // Give up silently. If the file is still unreadable when a client next requests it, that request reports
-            // the error. Otherwise, that request schedules the checksum again.
+            // Give up silently. The next request for this file will either report the error or restart the checksum.
             valid = false;
         }
         endTurn(valid, end);

@@ -60,11 +60,8 @@ final class DocumentRoot {
     private final Optional<Entry> singleFile;
 
     /**
-     * The trusted directory from which files are opened: the document root or one of its ancestors. Only the operator
-     * can create symlinks on the way to it.
-     *
-     * <p>Symlinks below it are resolved and checked when a file is looked up. The resolved path is then opened from
-     * here without following links, so that nobody can swap in a symlink after the check.
+     * The trusted directory from which files are opened: the document root or one of its parents. No symlinks are
+     * followed below this directory, because an attacker could insert one after we have checked a path.
      */
     private final Path base;
 
@@ -137,8 +134,8 @@ final class DocumentRoot {
         BasicFileAttributes attributes = attributes(real);
         this.root = attributes.isRegularFile() ? directoryOf(real) : real;
         this.base = allowed.base(root);
-        // If the configured file is a symlink, either of two names could be used. For PHP, use the name of the link's
-        // target, which is passed to php-fpm. Otherwise use the configured name, because it determines the media type.
+        // The file may be a symlink, such as page.html -> v2. A static file is served under the link's name, whose
+        // extension sets the Content-Type. A PHP script must be run under its real name.
         this.singleFile = attributes.isRegularFile()
                 ? Optional.of(
                         new Entry("/" + nameOf(settings.php().isPresent() ? real : directory), real, attributes, base))
@@ -273,8 +270,8 @@ final class DocumentRoot {
     }
 
     /**
-     * Returns the location of each symlink on the way to {@code entry}, followed by the location of the entry itself.
-     * The symlinks are read again, whereas the last element comes from the original lookup.
+     * Returns the location of each symlink that was followed to reach {@code entry}, and then the location of the entry
+     * itself. The disk is accessed only if the path contains a symlink.
      */
     List<Place> trace(Entry entry) throws IOException {
         List<Place> places = isLinked(entry) ? trace(entry.path()) : new ArrayList<>();
@@ -291,9 +288,8 @@ final class DocumentRoot {
     }
 
     /**
-     * Returns the parent directory from which {@code directory} inherits access rules, or empty if there is none.
-     * Inheritance stops at the document root. A project often denies all access in its top directory and uses a
-     * subdirectory as the document root, and inheriting that rule would block the whole site.
+     * Returns the parent directory whose access rules also apply to {@code directory}, if any. Rules above the document
+     * root are ignored. For example, "deny all" in {@code project/} does not block a site in {@code project/public/}.
      */
     Optional<Path> parent(Path directory) {
         return Optional.ofNullable(directory.getParent())

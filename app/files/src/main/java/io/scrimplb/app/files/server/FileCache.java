@@ -24,13 +24,8 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Caches the responses for small files that are requested often. All directories of a process share one cache.
- * Thread-safe.
- *
- * <p>A {@link ChangeWatcher} detects changes to cached files immediately, so a cache hit need not access the file
- * system. Watching is worthwhile only for popular files, so a file is not cached until its second request. The first
- * request merely records which paths to watch. The second starts watching them, then reads the file and stores the
- * response.
+ * A process-wide cache of responses for small, popular files. A file is cached on its second request. A {@link
+ * ChangeWatcher} detects edits, so cache hits need no file system access. Thread-safe.
  */
 final class FileCache {
     /** The size of the largest cached body. */
@@ -50,8 +45,8 @@ final class FileCache {
     private static final long RENEWAL_NANOS = LIFETIME_NANOS * 3 / 4;
 
     /**
-     * How many times a cached response's lifetime may be extended by checking only the file's attributes. After that,
-     * one request rereads the file, while concurrent requests still get the cached response.
+     * We normally revalidate a cached file by checking only its attributes. After 60 such checks, we read the content
+     * again in case a change went unnoticed.
      */
     private static final int MAX_RENEWALS = 60;
 
@@ -225,8 +220,8 @@ final class FileCache {
         }
 
         /**
-         * Starts watching for changes to the files that a recent, identical request was answered from. Call this before
-         * reading the files, so that no change can go unnoticed between the read and the start of watching. Blocks.
+         * Starts watching the file for changes if it is about to be cached, which happens on its second request. Call
+         * this before reading the file, so that no change is missed. This method blocks.
          */
         void watch() {
             Entry entry = entries.get(key);

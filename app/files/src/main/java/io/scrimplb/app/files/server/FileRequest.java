@@ -135,9 +135,8 @@ final class FileRequest {
         Resolver.StaticFile found = (Resolver.StaticFile) answer;
         FileResponses responses = new FileResponses(root, site, request, mayBeMultipart);
         Response response = responses.negotiate(found, resolver);
-        // The cache detects changes only along the path of the file that was served. So do not cache a file reached
-        // through a symlink, or a fallback file served in place of a missing one: a change elsewhere could make the
-        // response wrong.
+        // The cache only notices changes to the file that was served. Do not cache a fallback page, because the
+        // requested file may be created later. Do not cache symlinks either, because their target may be switched.
         String ownPath = path.endsWith("/") ? path + found.file().name() : path;
         if (!responses.isProvisional()
                 && response.rest() == null
@@ -150,12 +149,12 @@ final class FileRequest {
     }
 
     /**
-     * Supports the load balancer's access check for a file that is served in place of the requested path, such as
-     * {@code /index.html} for {@code /}. The load balancer first asks which file would be served, and then lists the
-     * permitted files in the real request. See {@link LocalContent#FILE_HEADER}.
+     * Lets the load balancer check access before we serve another file than requested, such as {@code /index.html} for
+     * {@code /}. The load balancer first asks for the file's name. It then sends the real request, listing the approved
+     * files in {@link LocalContent#FILE_HEADER}.
      *
-     * @return the answer if the request is such a question, a 503 if the file is not permitted, or empty to serve the
-     *     file
+     * @return empty if the file may be served. Otherwise, a 204 that answers the question, or a 503 that refuses an
+     *     unapproved file
      */
     private Optional<Response> checkSubstitute(String substitute) {
         String checked = request.header(LocalContent.FILE_HEADER).orElse(null);

@@ -134,8 +134,8 @@ final class FileResponses {
             }
             encoding.ifPresent(name -> addIfAbsent("Content-Encoding", name));
             addIfAbsent("Accept-Ranges", "bytes");
-            // If several ranges of a compressed file are requested, send the whole file. Several ranges need a
-            // multipart body, and Content-Encoding would make the client try to decompress the part boundaries too.
+            // Send a compressed file whole if several ranges are requested. A multipart response does not work here,
+            // because Content-Encoding also applies to the part boundaries.
             Optional<List<ByteRange>> ranges = request.header("Range")
                     .filter(header -> version.allowsRange(request))
                     .flatMap(header -> ByteRange.parse(header, size))

@@ -21,13 +21,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * Computes the ETag and other {@link Validators} of files. Thread-safe.
  *
- * <p>The ETag contains a checksum of the content. Size and modification time are not enough, because reproducible
- * builds give every release the same fixed timestamp.
+ * <p>The ETag contains a checksum of the content. The modification time is unreliable, because reproducible builds give
+ * every release the same timestamp.
  *
- * <p>A large file takes too long to read during a request, so only samples of it are checksummed. Samples can miss a
- * change, so the ETag needs another ingredient. A timestamp with fractional seconds is unlikely to have been fixed by a
- * build, and is used for this purpose. Failing that, the inode is used. Inodes differ between machines, so such an ETag
- * is replaced once {@link BackgroundChecksums} has read the whole file.
+ * <p>A file over 8 MiB takes too long to read during a request. Its ETag is based on a few sample blocks plus file
+ * metadata. If that metadata is specific to this machine, {@link BackgroundChecksums} supplies a full checksum later.
  */
 final class FileVersions {
 
@@ -68,10 +66,7 @@ final class FileVersions {
      */
     private record DatedPath(int pathHash, long modified) {}
 
-    /**
-     * A marker in {@code tagsByDate}, which normally maps a file's Last-Modified date to its ETag. It means that the
-     * file changed while its date stayed the same, so the date does not identify a single version.
-     */
+    /** Stored in {@code tagsByDate} instead of an ETag when two versions of a file have the same Last-Modified date. */
     private static final String AMBIGUOUS = "";
 
     private final InstantSource clock;
@@ -87,9 +82,8 @@ final class FileVersions {
     /**
      * Returns the validators of an open file. Blocks.
      *
-     * @param encoding the encoding of a precompressed file, which is appended to the ETag after a dot ({@code .gzip}).
-     *     A load balancer that compresses a response itself uses a hyphen ({@code -gzip}), so the two versions never
-     *     share an ETag
+     * @param encoding the encoding of a precompressed file. The ETag gets a suffix such as {@code .gzip}, distinct from
+     *     the {@code -gzip} used for on-the-fly compression
      */
     Validators of(
             Entry entry,
@@ -127,8 +121,8 @@ final class FileVersions {
             tag += "-" + Long.toHexString(nanos(time));
         }
         long modified = time.getEpochSecond();
-        // A large file's ETag changes from a temporary to a final value once its full checksum is known. Always pass
-        // the temporary value to noteVersion(), which would mistake that change for new content with the same date.
+        // Distrust the modification time if the ETag has changed while the time has not. Compare the preliminary ETag
+        // here, because a large file's final ETag arrives later and looks like a change.
         boolean timeIsReliable = !Validators.isPlaceholder(modified)
                 && noteVersion(new DatedPath(entry.path().hashCode(), modified), tag);
         Long complete = provisional && settled ? background.request(entry, stamp, size, client) : null;
@@ -152,9 +146,8 @@ final class FileVersions {
     }
 
     /**
-     * Records a file's ETag, and returns false if the file has previously had a different ETag with the same
-     * modification date. In that case, the date cannot be used to tell whether the file has changed. This happens with
-     * builds that give every release the same timestamp.
+     * Records a file's ETag, and returns whether its modification date can be trusted. It cannot if we have seen
+     * different content with the same date, as happens with reproducible builds.
      */
     private synchronized boolean noteVersion(DatedPath date, String tag) {
         String known = tagsByDate.get(date);

@@ -41,9 +41,8 @@ record Htaccess(List<Rule> rules, boolean broken) {
     Htaccess with(Htaccess inner) {
         List<Rule> all = new ArrayList<>(rules);
         if (inner.denies("")) {
-            // Rules for file names normally take precedence over rules for directories. In Apache, an inherited rule
-            // that allows a file name therefore applies even in a subdirectory that denies all access. We are
-            // deliberately stricter, and drop such rules.
+            // The subdirectory denies all access, so drop inherited exceptions such as "allow *.css". This is
+            // deliberately stricter than Apache.
             all.removeIf(rule -> rule.names() != null && !rule.denies());
         }
         all.addAll(inner.rules);

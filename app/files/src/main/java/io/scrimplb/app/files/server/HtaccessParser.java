@@ -33,8 +33,7 @@ final class HtaccessParser {
     static final int MAX_BYTES = 512 * 1024;
 
     /**
-     * Heap limit for the cache of parsed files, which all sites share. At the limit, the cache is emptied. If it merely
-     * stopped accepting entries, the first site to fill it would keep it forever.
+     * Heap limit for the shared cache of parsed files. A full cache is emptied, so that no site can occupy it forever.
      */
     static final int MAX_CACHED_BYTES = 2 * 1024 * 1024;
 

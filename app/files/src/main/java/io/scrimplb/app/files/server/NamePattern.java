@@ -78,8 +78,8 @@ final class NamePattern {
 
     /** @throws IllegalStateException if matching this name has exceeded the step limit */
     boolean matches(Name name) {
-        // We limit the regex engine's work by counting its calls to Name.charAt() and Name.length(). With transparent
-        // bounds, every lookahead calls length(), so even one that reads no characters is counted.
+        // To stop runaway patterns, we limit how often the regex engine may access the file name. Transparent bounds
+        // make even an empty lookahead, "(?=)", count as an access.
         return pattern.matcher(name).useTransparentBounds(true).find();
     }
 

@@ -69,9 +69,8 @@ final class Resolver {
      * Decides what to serve for a request.
      *
      * @param path the decoded request path; see {@link RequestPath#decoded}
-     * @param wantsPage whether the client asks for HTML, as a browser does when it navigates. This matters in a
-     *     single-page application if a path looks like an asset but has no file, such as {@code /projects/three.js}. A
-     *     client that wants HTML gets the application's page, and other clients get 404
+     * @param wantsPage whether the client asks for HTML. If so, a single-page application answers a missing {@code
+     *     /projects/three.js} with its page instead of a 404
      */
     Answer resolve(String path, boolean wantsPage) throws IOException {
         if (root.singleFile().isPresent()) {
@@ -174,11 +173,10 @@ final class Resolver {
     }
 
     /**
-     * Handles a request for a PHP script that does not exist. Runs the site's fallback script if it has one, and
-     * otherwise answers 404.
+     * Answers a request for a missing PHP script with the site's fallback script or a 404.
      *
-     * <p>The nonexistent path must never be passed to php-fpm, which shortens a path until it finds a file. Given
-     * {@code /picture.jpg/x.php}, it would run the picture as a script.
+     * <p>Never pass the missing path to php-fpm. Given {@code /picture.jpg/x.php}, php-fpm shortens the path and runs
+     * the picture as a script.
      */
     private Answer missingScript() throws IOException {
         return hasFrontController() ? fallback() : NOT_FOUND;

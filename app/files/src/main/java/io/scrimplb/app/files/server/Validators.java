@@ -35,8 +35,8 @@ record Validators(String etag, Optional<String> provisionalTag, long modified, b
     }
 
     void addTo(List<HttpHeader> response, RequestInfo request) {
-        // A client may have cached the file under the temporary ETag that was used before the checksum was known. If
-        // so, reply with that tag, because clients reject a 206 or 304 response with a different tag than their copy.
+        // If the client has cached our earlier, temporary ETag, echo that tag. Clients reject a 206 or 304 whose tag
+        // does not match.
         String sent = provisionalTag.filter(tag -> isNamedBy(request, tag)).orElse(etag);
         response.add(new HttpHeader("ETag", sent));
         // Omit Last-Modified if the date is a placeholder such as 1970. Browsers cache a file for a tenth of its age,

@@ -14,8 +14,7 @@ import java.util.Set;
 /**
  * Settings of the orchestrator, which adds and removes machines.
  *
- * @param primary the host name of the one member that may add and remove machines. Empty if the cluster has a database,
- *     which is then used to elect that member. May also be empty in a dry run
+ * @param primary the host name of the member in charge. Empty if a database elects this member; optional in a dry run
  * @param groups the machine groups to scale, each with a unique name
  */
 public record OrchestratorConfig(Optional<String> primary, boolean dryRun, Optional<URI> prometheus, List<Group> groups)

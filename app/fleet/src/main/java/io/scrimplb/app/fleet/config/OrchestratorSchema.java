@@ -183,9 +183,8 @@ public final class OrchestratorSchema implements ConfigSection {
                     "has no effect with the postgresql store, because the database then decides which"
                             + " orchestrator is in charge; remove the key");
         } else if (!database && !all.has(PRIMARY) && !all.is(DRY_RUN, dry -> dry)) {
-            // Only one orchestrator may add and remove machines. With PostgreSQL, a lease in the database decides
-            // which. Otherwise the operator must name it, because an election among the members could have two winners
-            // during a network partition.
+            // Without a database, the operator must choose which orchestrator manages the machines. An election is
+            // unsafe, because a network partition could produce two winners.
             problems.add(
                     all,
                     PRIMARY,

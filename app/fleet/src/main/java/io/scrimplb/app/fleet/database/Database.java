@@ -51,8 +51,7 @@ public final class Database {
         properties.setProperty("user", login.user());
         login.password().ifPresent(password -> properties.setProperty("password", password));
         properties.setProperty("ApplicationName", "scrimp-" + purpose);
-        // If it may assume a recent server, the driver sends the application name during login instead of in a separate
-        // statement. This saves a round trip.
+        // Saves a round trip by letting the driver send the application name during login.
         properties.setProperty("assumeMinServerVersion", "13");
         String seconds = Long.toString(timeout().plusMillis(999).toSeconds());
         properties.setProperty("connectTimeout", seconds);

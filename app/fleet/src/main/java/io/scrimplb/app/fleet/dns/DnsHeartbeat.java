@@ -10,17 +10,16 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * The status message that load balancers exchange every second to decide which of them are listed in DNS. Oversized
- * values are truncated.
+ * The message that load balancers exchange every second to decide which of them are listed in DNS. Oversized values are
+ * truncated.
  *
- * @param addresses the sender's public addresses; empty to stay out of DNS
+ * @param addresses the sender's public addresses, or empty if it should not be listed
  * @param weight the sender's weight in DNS answers, from 1 to {@value #MAX_WEIGHT}
- * @param replaced whether a new process is about to take over the sender's addresses
- * @param duty the sender's role in DNS
- * @param stopWaitMillis if the receiver is told to stop, how long it should keep serving so that cached DNS answers
- *     with its address can expire; 0 if no other load balancer could take its clients
- * @param leftOut the IDs of the load balancers to exclude from DNS, each with a duration in milliseconds
- * @param challenges the ACME TXT records to serve. Each key is a record's text, mapped to the record's name
+ * @param replaced whether a new process is about to replace the sender at the same addresses
+ * @param duty what the sender does to publish DNS records
+ * @param stopWaitMillis how long a stopping load balancer should keep serving clients that have cached its address
+ * @param leftOut maps a load balancer's ID to how long it must stay unlisted, in milliseconds
+ * @param challenges maps the value of each ACME TXT record to the record's name
  */
 record DnsHeartbeat(
         @SkipInvalid List<InetAddress> addresses,
@@ -50,7 +49,7 @@ record DnsHeartbeat(
         NONE,
         /** The sender publishes the live load balancers in DNS, so it needs heartbeats from all of them. */
         WATCHES,
-        /** Like {@code WATCHES}, but the sender can also update records on an external name server. */
+        /** The sender monitors all load balancers and can update their records on an external name server. */
         UPDATES
     }
 

@@ -53,8 +53,8 @@ public final class DnsService implements AutoCloseable {
      */
     private static final Duration SPREADING = Duration.ofSeconds(1);
     /**
-     * The DNS port opens as soon as we have addresses to answer with, or at the latest this long after startup. We wait
-     * because, during a restart, we would otherwise take queries away from the old process before we can answer them.
+     * At startup, the DNS port stays closed for up to five seconds while we gather addresses. During a restart, this
+     * leaves the queries to the old process until we can answer them.
      */
     private static final long LATEST_OPENING_NANOS = TimeUnit.SECONDS.toNanos(5);
     /**
@@ -189,14 +189,14 @@ public final class DnsService implements AutoCloseable {
     }
 
     /**
-     * Temporarily excludes a load balancer from DNS responses throughout the cluster. Does not block. The change takes
-     * effect within a second, but resolvers may cache the address until its TTL expires.
+     * Temporarily removes a load balancer from DNS responses throughout the cluster. Does not block. The change takes
+     * effect within a second, plus the resolvers' caching time.
      *
-     * <p>The exclusion expires by itself, so that it cannot become permanent if the caller crashes. A later call
-     * replaces the duration. Exclusions are ignored if they would leave no live load balancer to put in the response.
+     * <p>The exclusion expires by itself, in case the caller crashes. If all live load balancers are excluded, the
+     * exclusions are ignored.
      *
      * @param id the load balancer's {@link Member#id}; may be our own
-     * @param time the duration, at most 10 minutes; zero cancels the exclusion
+     * @param time the duration, at most 10 minutes. It replaces any earlier duration, and zero cancels the exclusion
      */
     public synchronized void leaveOut(String id, Duration time) {
         leftOut.put(
@@ -304,8 +304,8 @@ public final class DnsService implements AutoCloseable {
         answers = next;
         boolean settled = live.isSettled(now);
         badAnswers.set(settled ? live.fault().stream().toList() : List.of());
-        // Update the external name server if we are the load balancer elected to do so. Also keep trying if our last
-        // update failed, even if another has been elected since, because only a successful update clears our warning.
+        // Normally, only the elected load balancer updates the external name server. We also retry our own failed
+        // update, because only a success clears our warning.
         boolean updates = (updater != null && updater.problem().isPresent())
                 || live.updater(view, now)
                         .filter(member -> member.id().equals(view.self().id()))

@@ -55,8 +55,7 @@ final class LiveBalancers {
      * Stores a heartbeat and discards senders that have been silent for a long time. Returns whether the sender is new.
      */
     boolean receive(Member from, DnsHeartbeat heartbeat, long now) {
-        // Discard old heartbeats, except those that still have an effect. A heartbeat can exclude load balancers from
-        // DNS answers for a given period, and is needed until that period ends.
+        // Discard old heartbeats, except those whose request to remove a load balancer from DNS is still in effect.
         latest.values()
                 .removeIf(each -> now - each.nanos() > REPLACEMENT_NANOS
                         && each.heartbeat().leftOut().keySet().stream().noneMatch(id -> each.leavesOut(id, now)));
@@ -88,8 +87,8 @@ final class LiveBalancers {
                         .noneMatch(sender -> sender.leavesOut(each.from().id(), now)))
                 .toList();
         anyLive = !live.isEmpty();
-        // Update the published addresses only if some load balancer is live. Otherwise the new answer would be empty,
-        // and DNS resolvers would cache it. The old addresses at least have a chance of working.
+        // If no load balancer is live, keep the old addresses. Stale addresses are better than an empty answer, which
+        // resolvers cache.
         if (anyLive) {
             Map<InetAddress, Integer> next = new HashMap<>();
             for (Received each : wanted.isEmpty() ? live : wanted) {

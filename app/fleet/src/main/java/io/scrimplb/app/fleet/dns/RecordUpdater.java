@@ -46,8 +46,8 @@ public final class RecordUpdater {
 
     private long triedNanos;
     /**
-     * The number of write attempts since the last successful one, counting that one too. Determines the minimum delay
-     * before the next write. Zero until the first attempt.
+     * Determines the delay before the next DNS update. The value is 0 before the first update, 1 after a success, and
+     * grows with each failure.
      */
     private int attempts;
 
@@ -104,8 +104,7 @@ public final class RecordUpdater {
         try {
             RecordSet ipv4 = records(addresses, true);
             RecordSet ipv6 = records(addresses, false);
-            // The A and AAAA records are replaced in two steps. If one set is to become empty, write the other first,
-            // so that the name still has an address between the steps.
+            // Write the non-empty record set (A or AAAA) first, so that the name always has an address.
             for (RecordSet set : ipv4.addresses().isEmpty() ? List.of(ipv6, ipv4) : List.of(ipv4, ipv6)) {
                 store.replace(set);
             }

@@ -65,11 +65,8 @@ final class Zone {
     /** The wildcard names without their first label, such as {@code example.com} for {@code *.example.com}. */
     private final Set<Name> aboveWildcards = new HashSet<>();
     /**
-     * The configured records, by name. Parent names are included even if they have no records, so configuring {@code
-     * _acme-challenge.blog} also adds {@code blog}.
-     *
-     * <p>Under RFC 4592, a name that exists is no longer covered by a wildcard. This server does not apply that rule to
-     * such parent names, so {@code blog} still resolves through a wildcard.
+     * The DNS records from the configuration, by name. A record for {@code a.blog} also adds an empty entry for its
+     * parent, {@code blog}. Wildcards still match such a parent, contrary to RFC 4592.
      */
     private final Map<Name, List<Record>> fixed = new HashMap<>();
 
@@ -82,8 +79,8 @@ final class Zone {
     Zone(DnsConfig.Server config, Duration ttl, List<InetAddress> own, RandomGenerator random) {
         this.apex = name(config.zone());
         this.ttlSeconds = ttl.toSeconds();
-        // If the configuration lists no name servers, our NS record names only this server, even though the zone may be
-        // delegated to others too. Resolvers that cache the record will not try those others, so give it a short TTL.
+        // The default NS record names only this server. Give it a short TTL, so that resolvers soon rediscover the
+        // zone's other servers.
         this.serverTtlSeconds = config.nameServers().isEmpty() ? ttlSeconds : SERVER_TTL_SECONDS;
         this.ipv4 = new AddressPool(config, random);
         this.ipv6 = new AddressPool(config, random);

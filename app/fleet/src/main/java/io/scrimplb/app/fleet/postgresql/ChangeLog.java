@@ -212,8 +212,8 @@ final class ChangeLog {
     static Optional<Change> save(
             Connection connection, Edit edit, Optional<String> content, long seen, Duration lockWait)
             throws SQLException {
-        // Send the whole transaction in one round trip, because it takes a lock that all writers need. If the database
-        // had to wait for a further statement from us, a hang in this process would block them all.
+        // This transaction locks out all other writers. Send it in one round trip, so that a hang in this process
+        // cannot leave the lock held.
         try (PreparedStatement call = prepare(
                 connection,
                 "SELECT set_config('lock_timeout', ?, true); SELECT * FROM scrimp.save(?, ?, nullif(?, ''), ?, ?, ?)",

@@ -50,8 +50,8 @@ final class DatabaseDocuments implements PeerExchange.Store {
     private volatile long lastRead = Long.MIN_VALUE;
 
     /**
-     * Normally empty. If the documents did not fit in memory, holds the error message, keyed by the position of the
-     * database's change log at that time. This avoids repeating the slow, failing read until the database has changed.
+     * Remembers a read that ran out of memory, so that we do not retry until the database changes. The key is the
+     * database's version at the time, and the value is the error message.
      */
     private volatile Map<Mirror.Position, String> unfit = Map.of();
 
@@ -158,8 +158,8 @@ final class DatabaseDocuments implements PeerExchange.Store {
         if (stillUnfit != null) {
             throw new SQLException(stillUnfit);
         }
-        // Normally only changed documents are read and validated. If the previous run rejected any documents, however,
-        // start from scratch on the first read. Scrimp may since have been upgraded to a version that accepts them.
+        // After a restart, give rejected documents another chance by rereading everything. An upgraded Scrimp may now
+        // accept them.
         boolean judgeAgain = lastRead == Long.MIN_VALUE && !known.refusals().isEmpty();
         Mirror base = judgeAgain ? Mirror.EMPTY : known;
         Mirror read = failure.isPresent() ? log.readFirst(open, base) : log.read(open, base);

@@ -29,8 +29,8 @@ final class LastGoodCopy {
     private static final String CHANGES = "changes.jsonl";
 
     /**
-     * Changed documents are saved in {@code changes.jsonl} until their number reaches this limit or a tenth of all
-     * documents, whichever is smaller. At that point the main file is rewritten instead.
+     * Changed documents go into a small second file, to avoid rewriting the main file for every edit. After at most 100
+     * changed documents, the main file is rewritten.
      */
     private static final int MAX_CHANGES = 100;
 
@@ -88,9 +88,8 @@ final class LastGoodCopy {
     }
 
     /**
-     * Applies the documents in {@code file} to the snapshot {@code onto} and returns the result. A file of incremental
-     * changes names the snapshot that it is based on. If that is not {@code onto}, as can happen after a crash, {@code
-     * onto} is returned unchanged.
+     * Returns {@code onto} with the changes from {@code file} applied. Ignores a file that was written for a different
+     * version of the configuration, as can happen after a crash.
      */
     private static Mirror read(Path file, Mirror onto) throws IOException {
         try (BufferedReader lines = Files.newBufferedReader(file)) {

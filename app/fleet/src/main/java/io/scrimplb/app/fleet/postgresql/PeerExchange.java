@@ -76,12 +76,12 @@ final class PeerExchange {
         Mirror mirror();
 
         /**
-         * Replaces the local documents with a peer's snapshot in either of two cases: the snapshot is newer, or our
-         * latest change is {@code lost} and must be undone.
+         * Replaces our configuration documents with a peer's newer copy. An older copy is accepted only to undo our
+         * latest change, after a database failover has lost that change.
          *
-         * @param other the peer's snapshot
-         * @param lost the change that the database lost in a failover
-         * @return whether the documents were replaced
+         * @param other the peer's copy
+         * @param lost identifies the change that the database lost
+         * @return whether our documents were replaced
          */
         boolean adopt(Mirror other, Mirror.Position lost);
 
@@ -110,8 +110,8 @@ final class PeerExchange {
         private final boolean whole;
         private final Mirror.Builder entries;
         /**
-         * The change that this transfer is meant to undo, or {@code START} for an ordinary transfer. A change must be
-         * undone if we have applied it but the database has since lost it, for example in a failover.
+         * The configuration change that this transfer undoes because the database has lost it. For an ordinary
+         * transfer, the value is {@code START}.
          */
         private final Mirror.Position lost;
 
@@ -137,8 +137,8 @@ final class PeerExchange {
 
     private final Map<String, Peer> peers = new HashMap<>();
     /**
-     * The IDs of the peers for which we must check that the database still contains the last change they know of. A
-     * database failover can lose recent changes, and these peers have no database connection to check for themselves.
+     * Peers that are cut off from the database and have a configuration change unknown to us. We must check on their
+     * behalf whether the change is still in the database.
      */
     private final Set<String> unverified = new HashSet<>();
 
@@ -195,13 +195,10 @@ final class PeerExchange {
     }
 
     /**
-     * Checks that the database still contains the last change that a peer knows of, and notifies the peer if it does
-     * not.
+     * Checks whether a peer's latest configuration change is still in the database, and notifies the peer if not. A
+     * database failover can lose recent changes, which the peer must then undo.
      *
-     * <p>A failover can lose recent changes, after which the database assigns their serial numbers to new changes.
-     * Unless notified, a peer without database access would assume that it already has those new changes.
-     *
-     * @return false if the check must wait for our next database read
+     * @return false if we must read the database again before we can tell
      */
     private boolean settle(String id) {
         Peer peer = peers.get(id);
@@ -223,10 +220,8 @@ final class PeerExchange {
     }
 
     /**
-     * Selects a peer that has reported configuration changes that we lack, so that we can fetch them.
-     *
-     * <p>A peer is skipped if we have read the database since its report. That read should have returned the changes,
-     * so the database must have lost them, and copying them would bring them back.
+     * Selects a peer from which to fetch a newer configuration. This is a fallback for when we have not managed to read
+     * the update from the database.
      */
     private Optional<String> source(long now) {
         return peers.entrySet().stream()
@@ -268,9 +263,8 @@ final class PeerExchange {
                 && !sentConnected
                 && position.serial() <= own
                 && !position.equals(store.mirror().position())) {
-            // We cannot reach the database. This peer can, yet it lacks the last change that we know of, so the
-            // database may have lost that change. Withdraw our position report so that the next tick sends it afresh,
-            // which makes the peer check.
+            // The database may have lost our latest change, since a peer with database access does not have it. Resend
+            // our status, which prompts the peer to check.
             positions.withdraw();
         }
         if (lacks(position)) {

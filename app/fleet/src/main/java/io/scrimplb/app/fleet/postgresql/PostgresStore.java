@@ -224,9 +224,8 @@ public final class PostgresStore implements ConfigStore {
     }
 
     /**
-     * Returns whether the local configuration can be considered up to date. This is always so if the last database read
-     * succeeded. If the read failed, the result is false until the other load balancers have reported their versions or
-     * a short timeout has passed. It stays false if any of them has a newer version.
+     * Returns whether the local configuration can be considered up to date. While the database is unreadable, we decide
+     * by comparing versions with the other load balancers.
      */
     private boolean hasLatest() {
         if (documents.failure().isEmpty()) {
@@ -319,8 +318,8 @@ public final class PostgresStore implements ConfigStore {
         boolean done = late.isEmpty() || closed || ChangeLogFollower.millis() >= waiting.deadline();
         if (done) {
             Replication all = roster.replication(serials.keySet(), late);
-            // Never mark the result as provisional, even if some load balancers are unreachable. The database
-            // serializes all changes, so those load balancers cannot have made a conflicting one.
+            // Report the change as final even if some load balancers have not confirmed it. They all write to the same
+            // database, so no conflicting change can turn up later.
             waiting.result()
                     .complete(new SaveResult(
                             waiting.change().revision(), new Replication(all.on(), all.missing(), false)));

@@ -42,8 +42,8 @@ public final class StoreMaintenance {
      */
     public static Moved toDatabase(EmbeddedFiles files, Connection owner, ConfigurationRules rules)
             throws SQLException, StoreException {
-        // The embedded store applies the valid parts of an invalid document, whereas the database store ignores the
-        // whole document. Refuse to move such a document, because its valid settings would stop applying.
+        // Validate the documents before moving them. Once a document is in the database, one invalid setting causes all
+        // of its settings to be ignored.
         List<String> problems = rules.problems(files.current());
         if (!problems.isEmpty()) {
             throw new StoreException(StoreException.Kind.INVALID, problems.get(0));
@@ -153,8 +153,8 @@ public final class StoreMaintenance {
                     "the database has " + count + " documents, but the embedded store can hold only "
                             + EmbeddedFiles.MAX_DOCUMENTS + "; delete some first");
         }
-        // Also look up every document that the embedded store already has. It may have been deleted from the database
-        // long ago. That deletion must be copied too, or the document would reappear after the switch.
+        // The embedded store may still hold documents that were deleted from the database. Process those too, so that
+        // the deletions are copied.
         Set<DocumentKey> keys = new TreeSet<>(files.current().documents().keySet());
         all.entries().forEach(entry -> keys.add(entry.key()));
         int documents = 0;
@@ -171,11 +171,10 @@ public final class StoreMaintenance {
     }
 
     /**
-     * Merges a document's history from the database into the embedded store.
+     * Copies a document's revisions from the database into the embedded store.
      *
-     * <p>In the embedded store, a revision's ID is a hash that covers its content and the IDs of its parents, so the
-     * IDs are recomputed. If the database has reformatted a revision's JSON, that revision and all later ones therefore
-     * get new IDs.
+     * <p>The copies may get different IDs. An ID is a hash of the content, and the database may have reformatted the
+     * JSON.
      */
     private static void merge(EmbeddedFiles files, DocumentKey key, List<Revision> newestFirst) throws IOException {
         List<Revision> history = new ArrayList<>(newestFirst);
@@ -183,8 +182,8 @@ public final class StoreMaintenance {
         Map<String, String> newIds = new HashMap<>();
         List<Revision> revisions = new ArrayList<>();
         List<String> replaced = new ArrayList<>();
-        // The database may have pruned the revisions that link its history to the embedded store's history. The
-        // embedded store's older revisions would then look like conflicting edits, so explicitly mark them as replaced.
+        // The local files may end at revision 5, while the database has deleted everything before revision 10. Mark the
+        // local revisions as superseded, so that the gap is not mistaken for an edit conflict.
         Revision oldest = history.get(0);
         for (Revision before : files.revisions(key)) {
             if (before.number() < oldest.number() && !before.time().isAfter(oldest.time())) {
@@ -233,8 +232,8 @@ public final class StoreMaintenance {
                 .filter(entry -> entry.refusal().isPresent())
                 .map(entry -> entry.key().toString())
                 .toArray();
-        // A document's older revisions may be deleted only if a valid revision supersedes them. Revisions written since
-        // the validation above might be invalid, so "serial <= ?" leaves them out.
+        // An old revision may be deleted only if a valid one has replaced it. The query therefore ignores revisions
+        // that were written after the validation above.
         try (PreparedStatement delete = ChangeLog.prepare(
                 owner,
                 "DELETE FROM scrimp.changes c USING (SELECT kind, name, max(number) AS number FROM scrimp.changes"

@@ -73,11 +73,8 @@ public record BranchAnnouncement(List<Application> applications, List<Problem> p
         }
 
         /**
-         * Returns the endpoint state to report to the parent load balancers.
-         *
-         * <p>An endpoint is not considered unhealthy merely because it is asleep or paused for a deployment, since
-         * requests can wait for it. Nor does it matter that its version is on standby here, because each parent chooses
-         * the version for itself.
+         * Returns an endpoint's health as reported to the parent load balancers. An endpoint that is only asleep,
+         * paused or waiting for a rollout counts as healthy.
          */
         static Fitness of(UpstreamCondition.OfEndpoint endpoint) {
             Set<EndpointFact> facts = endpoint.facts().keySet();
@@ -160,9 +157,8 @@ public record BranchAnnouncement(List<Application> applications, List<Problem> p
     /**
      * Returns placeholder applications that tell the parent load balancers which routes to block.
      *
-     * <p>When a protected application, such as one that requires a password, disappears, its routes are blocked so that
-     * requests cannot fall through to another application. The parents have to be told which routes these are, because
-     * they do not know which applications were protected.
+     * <p>For example, when a password-protected {@code /admin} disappears, its requests must not fall through to a
+     * public {@code /}. The parents cannot tell on their own which routes were protected.
      */
     static List<Application> closed(Member self, List<ClosedPath> entries) {
         List<Application> closed = new ArrayList<>();
@@ -215,11 +211,11 @@ public record BranchAnnouncement(List<Application> applications, List<Problem> p
     }
 
     /**
-     * Describes how an application rewrites paths, and whether it shares a server with other applications. In either
-     * case, a request could reach a protected path indirectly, so parent load balancers need to know in order to
-     * enforce access rules. Returns null if neither applies.
+     * Describes the indirect ways to reach an application's pages, so that parent load balancers can protect those URLs
+     * too. For example, a rewrite from {@code /old} to {@code /admin} must not bypass the login on {@code /admin}.
      *
-     * @param group the application's group from {@link #sharedPrograms}, or null if its server is not shared
+     * @param group identifies the server if other applications share it; otherwise null
+     * @return null if the application has no rewrites and does not share its server
      */
     private static ApplicationOptions.@Nullable Content content(ExportedUpstream application, @Nullable String group) {
         ApplicationOptions.Rewrites rewrites = ChildRewrites.describe(application.upstream(), WireLimits.PATH_CHARS)
@@ -249,9 +245,8 @@ public record BranchAnnouncement(List<Application> applications, List<Problem> p
     }
 
     /**
-     * Computes the application's {@link Branch#path}. Requests may pass through several levels of child load balancers
-     * on their way to an endpoint. The result names the load balancers in the longest such chain, starting nearest the
-     * endpoint and ending with this one. Ties are broken deterministically.
+     * Lists the load balancers that a response passes through on its way up to us, such as [grandchild, child, self].
+     * If this differs between endpoints, returns the longest list.
      */
     private static List<String> path(ExportedUpstream application, Member self) {
         List<String> path = new ArrayList<>(application.versions().stream()
@@ -304,11 +299,10 @@ public record BranchAnnouncement(List<Application> applications, List<Problem> p
     private record Routes(List<String> domains, List<String> paths) {}
 
     /**
-     * Returns an application's routes to announce to the parent load balancers.
+     * Selects the routes of an application to announce to the parent load balancers.
      *
-     * <p>An announcement has one list of paths for all its domains. It cannot express {@code a.com/x} and {@code
-     * b.com/y} without also claiming {@code a.com/y}. If the domains differ in their paths, some routes must therefore
-     * go unannounced. This method groups the domains by their paths, and keeps the group with the most routes.
+     * <p>All domains in an announcement must have the same paths. For example, {@code a.com/x} and {@code b.com/y}
+     * cannot be announced together. In such cases, only the largest group of compatible routes is kept.
      */
     private static Optional<Routes> routes(ExportedUpstream application, List<Problem> problems) {
         if (application.onOtherPorts()) {
@@ -365,8 +359,8 @@ public record BranchAnnouncement(List<Application> applications, List<Problem> p
             ApplicationOptions.@Nullable Content content) {
         UpstreamSpec upstream = application.upstream();
         return new ApplicationOptions(
-                // The parent connects to this load balancer and never sees the application's certificate, so tell it to
-                // skip verification. This load balancer verifies that certificate when it connects to the application.
+                // The parent load balancer connects to us, not to the application. It never sees the application's
+                // certificate, so tell it not to verify one.
                 application.protocol() == ApplicationProtocol.HTTPS
                         ? new ApplicationOptions.BackendTls(null, null, true)
                         : null,

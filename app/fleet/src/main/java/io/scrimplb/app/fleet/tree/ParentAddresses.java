@@ -22,10 +22,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Tracks the addresses from which parent load balancers may connect. Not thread-safe.
- *
- * <p>A parent that has left the cluster may still be finishing requests, so its address expires only after a delay.
- * While no parent is visible at all, nothing expires, because the cause may be our own lost connection to the cluster.
+ * The allow list of IP addresses for parent load balancers. Not thread-safe. <p>When a parent leaves the cluster, its
+ * address stays allowed for ten minutes to let requests finish. If we see no parents at all, we suspect our own network
+ * and keep every address.
  */
 public final class ParentAddresses {
 
@@ -51,8 +50,8 @@ public final class ParentAddresses {
      * Updates the addresses from which the parent load balancers may connect. Call this regularly.
      *
      * @param view the current members of the parents' cluster
-     * @param seedAddress returns the address that a parent most likely connects from, which is recorded in addition to
-     *     the address that the parent advertises; see {@link io.scrimplb.membership.Membership#seedAddress}
+     * @param seedAddress returns a parent's likely source address, which may differ from the advertised address; see
+     *     {@link io.scrimplb.membership.Membership#seedAddress}
      */
     public void see(ClusterView view, Function<Member, Optional<InetAddress>> seedAddress, Instant now) {
         Set<InetAddress> next = view.members().stream()
@@ -74,13 +73,11 @@ public final class ParentAddresses {
     }
 
     /**
-     * Returns the networks from which parent load balancers may connect without a tunnel. Connections from these
-     * networks are trusted to report the real client's address.
+     * Returns the networks from which parent load balancers may connect without a tunnel. These connections are trusted
+     * to report the real client's address. In "auto" mode, only parents on other machines with private addresses
+     * qualify.
      *
-     * <p>The result is empty if the tunnel mode is "on", and includes all parents if it is "off". In "auto" mode, a
-     * parent is included only if it is on another machine and has a private address.
-     *
-     * @param named additional networks to admit, from {@code parents.source-addresses}
+     * @param named additional networks from {@code parents.source-addresses}
      */
     static TrustedNetworks admitted(Set<InetAddress> parents, List<AddressRange> named, TunnelMode tunnel) {
         if (tunnel == TunnelMode.ON) {

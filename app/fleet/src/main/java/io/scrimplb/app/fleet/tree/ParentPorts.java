@@ -40,8 +40,8 @@ import org.jspecify.annotations.Nullable;
 public final class ParentPorts {
 
     /**
-     * Maximum number of ports open to parent load balancers. Each port takes up one application entry in our
-     * announcement to the parents, and an announcement holds at most this many entries.
+     * Maximum number of ports open to parent load balancers. A parent sees each port as one application, so this equals
+     * the protocol's limit on applications.
      */
     static final int MAX_PORTS = WireLimits.APPLICATIONS;
 
@@ -181,9 +181,8 @@ public final class ParentPorts {
         }
         listeners.add(new HttpListenerSpec(
                 name, at, protocol == ApplicationProtocol.HTTPS, OptionalInt.empty(), Optional.of(version)));
-        // Parent load balancers treat applications with the same name as one. By copying another application's name, a
-        // tenant could have that application's requests sent to this port. So a tenant's port accepts requests only for
-        // the tenant's own hosts.
+        // Give a tenant only the requests for its own hosts. The parent load balancer merges applications by name, so a
+        // tenant could otherwise steal traffic by copying an application's name.
         Set<String> hosts = application.tenant() == null
                 ? Set.of(Claims.ANY_DOMAIN)
                 : application.routes().keySet();
@@ -195,9 +194,8 @@ public final class ParentPorts {
         served.forEach(application -> application.versions().stream()
                 .limit(Branch.MAX_VERSIONS)
                 .forEach(version -> wanted.put(new Key(application.name(), version.text()), application)));
-        // If a port reserved for parent load balancers is now wanted for client traffic, give it up, but only if it is
-        // not currently open to the parents. Otherwise a backend could intercept their requests by choosing that port
-        // as its listen-port.
+        // Release a reserved port if an application wants to listen on it. Keep ports that are still open to parent
+        // load balancers, so that the application cannot intercept their requests.
         slots.values().removeIf(slot -> !slot.isOpen(now) && ofClients.contains(slot.port));
         retire(wanted.keySet(), now);
         Set<Integer> taken = new HashSet<>(ofClients);

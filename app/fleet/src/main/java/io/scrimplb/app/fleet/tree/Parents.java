@@ -106,8 +106,8 @@ public final class Parents implements Feature {
     private volatile Optional<OutboundTunnels> tunnels = Optional.empty();
 
     /**
-     * Guards the addresses of the parent load balancers. The lock on {@code this} is unsuitable: it is held while an
-     * announcement is built, and the cluster threads that update the addresses must not wait that long.
+     * Guards the addresses of the parent load balancers. A separate lock keeps cluster threads from blocking while an
+     * announcement is being built.
      */
     private final Object admission = new Object();
 
@@ -245,11 +245,8 @@ public final class Parents implements Feature {
     }
 
     /**
-     * Updates the announcement to the parent load balancers. Must be called on the control thread when the backends
-     * change.
-     *
-     * <p>Normally {@code apply} updates the announcement along with the proxy's configuration. Some changes, such as a
-     * new load balancer further down the tree, affect only the announcement and would otherwise be missed.
+     * Updates what we announce to the parent load balancers. Call this on the control thread whenever the backends
+     * change, even if our own routes stay the same.
      */
     public void follow() {
         Served before = served;

@@ -152,9 +152,9 @@ final class KernelAddresses {
     }
 
     /**
-     * Finds the virtual IPv6 addresses whose network already has a route. This is the case if the interface has a
-     * regular, non-virtual address in that network. We add virtual addresses as "deprecated", so the {@code
-     * -deprecated} option of {@code ip} excludes them from the search.
+     * Finds the virtual IPv6 addresses whose subnet already has a route. A route exists if the interface has an
+     * ordinary address in that subnet. The {@code -deprecated} option skips our virtual addresses, which all carry that
+     * flag.
      */
     private void findRoutes() throws IOException {
         routed.clear();
@@ -259,9 +259,9 @@ final class KernelAddresses {
     }
 
     private String replace(Address address, long seconds, boolean advertised) {
-        // For IPv6, "nodad" makes the address usable immediately, and "preferred_lft 0" prevents its use as a source
-        // address. Adding an address normally also sets the route to its network, with the same short lifetime. If that
-        // route already exists, "noprefixroute" leaves it alone.
+        // "preferred_lft 0" keeps outgoing IPv6 connections from using this address. "nodad" skips the wait for
+        // duplicate address detection. "noprefixroute" keeps the subnet's existing route from expiring along with this
+        // address.
         return "address replace " + address + " dev " + device + " valid_lft " + seconds
                 + (isIpv6(address) ? " preferred_lft 0" + (advertised ? "" : " nodad") : " preferred_lft " + seconds)
                 + (routed.contains(address) ? " noprefixroute" : "");

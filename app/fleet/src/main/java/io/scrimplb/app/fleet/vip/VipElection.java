@@ -41,10 +41,7 @@ final class VipElection {
      */
     static final long SILENCE_NANOS = 6 * TICK_NANOS;
 
-    /**
-     * When the load balancer that holds the virtual IP hands over to a new process on the same machine, its peers wait
-     * this long before they may take the address.
-     */
+    /** How long peers leave the virtual IP alone while the holder's process is being replaced. */
     static final long REPLACEMENT_NANOS = TimeUnit.SECONDS.toNanos(20);
 
     /** Time limit for the operator's hook program, which moves a floating IP at the hosting provider. */
@@ -57,15 +54,14 @@ final class VipElection {
     private static final long OFFER_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(20);
 
     /**
-     * Number of consecutive probes that must go unanswered before we conclude that no host uses the virtual IP. This
-     * allows for lost packets. As an exception, one probe suffices if the holder has only just stopped sending status
-     * messages, since that already indicates a failure.
+     * The virtual IP counts as unused after three unanswered probes in a row, to allow for packet loss. One probe is
+     * enough if the holder has just gone silent.
      */
     private static final int SILENT_PROBES = 3;
 
     /**
-     * If nobody answers this many probes of the virtual IP, even an unhealthy load balancer takes the address as a last
-     * resort. Healthy load balancers need far fewer probes, so they get it first.
+     * After 12 unanswered probes, even an unhealthy load balancer takes the virtual IP. Healthy load balancers need at
+     * most three probes, so they get there first.
      */
     private static final int LAST_RESORT_PROBES = 12;
 
@@ -87,10 +83,8 @@ final class VipElection {
         NONE,
         TAKE,
         /**
-         * Take the virtual IP back, without announcing it on the network.
-         *
-         * <p>An unhealthy load balancer does this after it has released the address for a healthy peer, and none
-         * appears to have taken it. If one has done so unnoticed, an announcement would draw the traffic away from it.
+         * Take back the virtual IP that we released while unhealthy, because no peer seems to have taken over. Send no
+         * ARP announcement, which could steal traffic from a peer that we cannot hear.
          */
         RESUME,
         /**
@@ -142,9 +136,8 @@ final class VipElection {
     private long holderHeard;
     private boolean contested;
     /**
-     * Set if we lose contact with a peer while it is running the hook program that moves the virtual IP to it. The
-     * value is the time by which the hook must have ended. We announce the address again then, in case the hook took it
-     * from us.
+     * When to announce the virtual IP again after losing contact with a peer in the middle of its takeover. The peer's
+     * takeover script can still divert our traffic until this time.
      */
     private OptionalLong strayHookEnds = OptionalLong.empty();
 
@@ -210,12 +203,11 @@ final class VipElection {
         // traffic to that peer. So announce the address again whenever a peer reappears.
         contested |= before == null
                 || (before.advertisement().holds() && before.advertisement().fit() && !advertisement.holds());
-        // Each status message says how many times the sender has claimed the virtual IP. If that number has changed,
-        // the network may now be directing traffic to the sender, so if we hold the address, we must announce it again.
+        // Each peer counts how often it has claimed the virtual IP. A new claim may have diverted our traffic, so
+        // announce the address again if we hold it.
         contested |= before != null && before.advertisement().claims() != advertisement.claims();
-        // The sender has just finished taking the virtual IP with its hook program, which asks the hosting provider to
-        // redirect the address. If we consider ourselves the holder, we must claim the address again to get the traffic
-        // back.
+        // A peer that has just finished its takeover script may also have diverted the virtual IP's traffic. If we
+        // still hold the address, we must announce it again.
         contested |= before != null && before.advertisement().taking() && !advertisement.taking();
     }
 
@@ -282,9 +274,8 @@ final class VipElection {
     }
 
     /**
-     * Returns whether it is time to repeat our announcement of the virtual IP. We do so only while we are in contact
-     * with all peers and none of them also holds the address. Otherwise a peer may be serving the clients, and the
-     * announcement would take its traffic.
+     * Returns whether to repeat our announcement of the virtual IP now. To avoid stealing traffic, we stay silent
+     * whenever a peer might also hold the address.
      */
     private boolean isRepeatDue(long now) {
         boolean undisputed = holds && fit && !others.isEmpty() && missing.isEmpty() && !hearsHolder();
@@ -292,9 +283,9 @@ final class VipElection {
     }
 
     /**
-     * Updates how long this load balancer has held the virtual IP and how much client traffic it has received. If two
-     * load balancers hold the address at once, each compares its own figures with those last reported by the other to
-     * decide who keeps it. The figures are frozen during such a conflict, so that both reach the same decision.
+     * Tracks the time and traffic since we took the virtual IP. If two load balancers both hold the address, these
+     * numbers decide who keeps it. The numbers are frozen during such a conflict, so that both sides compare the same
+     * values.
      */
     private void measureUse(long nanos) {
         long total = clientBytes.getAsLong();
@@ -309,9 +300,8 @@ final class VipElection {
     }
 
     private boolean isReminderDue(long now) {
-        // We have lost contact with a peer, but the fault may be on our side. Re-announcing the virtual IP would then
-        // draw traffic away from a working peer. So do it only if we already held the address before losing contact, or
-        // have received client traffic since taking it.
+        // A silent peer may still be serving the virtual IP, and our announcement could steal its traffic. So announce
+        // only if the address was already ours, or if clients are reaching us.
         return reminders.removeIf(due -> now - due >= 0) && fit && !missing.isEmpty() && (incumbent || use.bytes() > 0);
     }
 
@@ -331,13 +321,12 @@ final class VipElection {
     }
 
     private Step claim(String self, boolean draining, long now) {
-        // As a last resort, an unhealthy load balancer may take the virtual IP from a holder that has gone silent. That
-        // holder may be alive and merely cut off from us, in which case it re-announces the address at the times in
-        // REMINDERS. Take over only before the last of those times, so that it can still win the traffic back.
+        // As a last resort, an unhealthy load balancer may take the virtual IP just after the holder goes silent. A
+        // mistake is harmless this early, because a surviving holder is still sending announcements that win the
+        // traffic back.
         boolean lastResort = orphaned && !fit && !draining && probes && !reminders.isEmpty();
-        // Check whether we may take the virtual IP and no peer has precedence. We normally listen for peers until
-        // listenUntil before deciding. There is no need to wait if we are taking back an address that we released while
-        // unhealthy, and are now healthy again.
+        // Check whether we are first in line for the virtual IP. We normally listen for a short time before deciding,
+        // so that peers with a higher priority can speak up.
         boolean first = (fit || offered || lastResort)
                 && (now - listenUntil >= 0 || (fit && offered))
                 && others.values().stream().noneMatch(each -> goesFirst(each, self));

@@ -47,19 +47,13 @@ public final class VirtualIp implements Feature {
 
     private static final Logger log = LoggerFactory.getLogger(VirtualIp.class);
 
-    /**
-     * This host normally sends its status only to the peers that it knows to share its virtual IP. Once in this many
-     * ticks, it sends the status to all load balancers, so that new peers are discovered.
-     */
+    /** Every fourth tick, we send our status to all load balancers to discover new peers that share the virtual IP. */
     private static final int TICKS_PER_BROADCAST = 4;
 
     private static final int TICKS_PER_RENEWAL = 2;
     /**
-     * When to announce the virtual IP to the network, in ticks since this host took the address.
-     *
-     * <p>There are deliberately only two announcements. A host that is cut off from the network hears no peers, and so
-     * takes the address even though another host has it. If it kept announcing, it would draw clients away from that
-     * host as soon as it was reconnected.
+     * We announce the virtual IP to the network when we take it, and once more four ticks later. Repeating this forever
+     * is unsafe: after a network outage, another host may have taken over the address.
      */
     private static final Set<Long> ANNOUNCEMENTS = Set.of(0L, 4L);
     /** Retry delay after failing to take the virtual IP. The delay lets another load balancer take the address. */

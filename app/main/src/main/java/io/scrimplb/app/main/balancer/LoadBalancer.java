@@ -199,11 +199,10 @@ public final class LoadBalancer implements RunningRole {
     }
 
     /**
-     * Leaves new connections to the process that will replace this one, if any application is asleep (stopped for being
-     * idle). Existing connections are still served.
+     * Leaves new connections to the replacement process if any application is asleep (stopped for being idle). Existing
+     * connections are still served.
      *
-     * <p>Call this just before {@link #release}. From then on, this process cannot wake applications, so new clients
-     * are better off waiting for its replacement. They wait no longer than during a normal startup.
+     * <p>Call this just before {@link #release}. From then on, only the replacement process can wake applications.
      */
     public void leaveSleepersToNext() {
         if (proxy.members().hasSleepingApplication()) {

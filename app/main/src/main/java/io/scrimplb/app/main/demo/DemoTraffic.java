@@ -20,9 +20,8 @@ final class DemoTraffic implements AutoCloseable {
 
     private static final Duration PAUSE = Duration.ofSeconds(1);
     /**
-     * Number of requests per burst of background traffic. The demo's two backends take turns, and the user should see
-     * this when sending requests by hand. The number must therefore be even, so that a burst does not change whose turn
-     * it is.
+     * The number of background requests per burst. It must be even, so that the user's own requests still alternate
+     * between the two demo backends.
      */
     private static final int REQUESTS_PER_ROUND = 4;
 

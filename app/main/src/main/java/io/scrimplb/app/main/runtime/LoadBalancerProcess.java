@@ -49,13 +49,7 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
      */
     private static final Duration GETTING_READY = Duration.ofSeconds(15);
 
-    /**
-     * How long the new load balancer may take to find its backends during a handover.
-     *
-     * <p>A handover also waits for the new load balancer to become ready, normally for up to {@code GETTING_READY}. If
-     * the old process was not ready either, the new one probably has the same problem, so this shorter timeout is used
-     * instead.
-     */
+    /** When a new process replaces a running load balancer, it gets three seconds to find the backends. */
     private static final Duration FINDING_BACKENDS = Duration.ofSeconds(3);
 
     /** How long to wait for the first health check results. Slightly longer than a check's default timeout of 2 s. */
@@ -68,9 +62,9 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
     private static final Duration FIRST_TUNNELS = Duration.ofSeconds(5);
 
     /**
-     * While the old process is deploying or waking an application, requests for it are queued and the handover has to
-     * wait. This is the maximum wait. It must be longer than a request can stay queued, but shorter than systemd's
-     * reload timeout.
+     * The old process may have requests queued for an application that is still starting. The new process waits up to
+     * 90 seconds for them before taking over. Keep this above the request queue timeout and below systemd's reload
+     * timeout.
      */
     private static final Duration HOLDS = Duration.ofSeconds(90);
 
@@ -332,8 +326,7 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
     public void release() {
         running.leaveSleepersToNext();
         running.release();
-        // release() has stopped some of the threads that the watchdog monitors. continueWith() restarts the watchdog
-        // without them, so that it does not report them as stuck.
+        // Restart the watchdog, so that it does not report the threads we just stopped as stuck.
         var unused = signals.continueWith(running);
     }
 

@@ -51,8 +51,8 @@ final class ProgramClasses {
             "io.scrimplb.app.core.store");
 
     /**
-     * The packages that a backend uses if client traffic passes through its process, as it does with a tunnel. If
-     * neither package is loaded, the backend does not need the proxy's transport classes and does not preload them.
+     * If one of these packages is loaded, the backend handles client traffic itself, for example through a tunnel. Only
+     * then are the proxy's networking classes worth preloading.
      */
     private static final List<String> FORWARDING =
             List.of("io.scrimplb.proxy.tunnel", "io.scrimplb.app.routing.local.server");
@@ -67,8 +67,8 @@ final class ProgramClasses {
         File jar = new File(System.getProperty("java.class.path", ""));
         if (jar.isFile()) {
             ClassLoader loader = ProgramClasses.class.getClassLoader();
-            // Preloading protects against an upgrade that overwrites the jar while this process runs. It is unnecessary
-            // if classes come from the JVM's class data archive, which contains them all and is never overwritten.
+            // Preload classes in case an upgrade overwrites the jar. With a class data archive there is no need, since
+            // all classes come from the archive.
             if (!ClassDataArchive.isInUse()) {
                 load(jar, loader, unneeded(role, loader));
             }
@@ -114,8 +114,8 @@ final class ProgramClasses {
                     .map(name ->
                             name.substring(0, name.length() - SUFFIX.length()).replace('/', '.'))
                     .filter(name -> inUse(name.substring(0, name.lastIndexOf('.')), loader, except))
-                    // Finish filtering before loading anything. A package counts as in use once any of its classes is
-                    // loaded, so preloading a class and its supertypes would let more packages pass the filter.
+                    // Finish filtering before loading any class. Otherwise, our own loading could make unused packages
+                    // appear to be in use.
                     .toList()
                     .forEach(name -> load(name, loader));
         } catch (IOException e) {

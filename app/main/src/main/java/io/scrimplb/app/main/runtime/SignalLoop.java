@@ -70,10 +70,7 @@ public final class SignalLoop {
         }
     }
 
-    /**
-     * Starts a graceful shutdown, as the first SIGTERM or SIGINT does. A second signal forces an immediate exit, but
-     * calling this method does not count as a signal.
-     */
+    /** Starts a graceful shutdown. Unlike sending SIGTERM twice, calling this method never forces an immediate exit. */
     void retire() {
         over = true;
         changes.release();

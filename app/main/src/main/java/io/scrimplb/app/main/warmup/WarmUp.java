@@ -143,11 +143,10 @@ public final class WarmUp implements AutoCloseable {
     }
 
     /**
-     * Warms up the JVM before this process takes over from a running load balancer, by running a complete throwaway
-     * load balancer. Blocks for several seconds and ignores failures.
+     * Warms up the JVM before this process replaces a running one. Blocks for several seconds and ignores failures.
      *
-     * <p>On a busy machine, this cuts the real startup that follows from 5.5 to 0.8 seconds. The extra wait is
-     * worthwhile, because during the real startup neither the old nor the new process sees changes to the backends.
+     * <p>While the replacement is in progress, neither process notices changes to the backends. Running a throwaway
+     * load balancer beforehand shortens that period from 5.5 to 0.8 seconds on a busy machine.
      */
     public static void beforeReplacing(boolean tls) {
         LogLevel level = new LogLevel();

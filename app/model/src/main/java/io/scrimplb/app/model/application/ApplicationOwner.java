@@ -23,8 +23,8 @@ public record ApplicationOwner(Optional<String> domain, Optional<Integer> port) 
                     "must be a domain, a port or both, such as blog.example.com, :5432 or blog.example.com:8443, not "
                             + QuotedText.quote(text));
         }
-        // Accept ".example.com" for "*.example.com". The operator may have copied the domain from a tenant's
-        // application name, where wildcards are written without the asterisk.
+        // Treat ".example.com" as "*.example.com". Users see this spelling in application names such as
+        // blog@.example.com.
         String domain = parts.group(1).startsWith(".") ? "*" + parts.group(1) : parts.group(1);
         return new ApplicationOwner(
                 domain.isEmpty() ? Optional.empty() : Optional.of(NetworkTypes.DOMAIN.parse(domain)),

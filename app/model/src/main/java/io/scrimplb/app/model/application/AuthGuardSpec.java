@@ -5,16 +5,16 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Lists what to strip from an application's requests. Headers that identify the user are stripped so that clients
- * cannot forge them. Passwords and session cookies are stripped so that they do not leak between applications.
+ * Lists the headers, cookies and passwords to remove before forwarding a request to an application. This keeps clients
+ * from forging headers like {@code Remote-User}, and keeps one application from seeing another's credentials.
  *
- * <p>Where needed, the registry puts this record first in an application's list of filters. The record is only a
- * description that the proxy cannot run, so it must be replaced with a real filter before the proxy gets the list.
+ * <p>This record comes first in the filter list, but the proxy cannot run it. The caller must replace it with an
+ * executable filter.
  *
- * @param headers additional identity headers to strip
- * @param cookies the name prefixes of the cookies to strip
- * @param users the users whose passwords are stripped; may contain {@link #ANY_USER}
- * @param logins the application's login services, which may need to handle some paths on the application's hosts
+ * @param headers additional identity headers to remove
+ * @param cookies the name prefixes of the cookies to remove
+ * @param users the users whose passwords are removed; may contain {@link #ANY_USER}
+ * @param logins the application's login services, which may handle some paths themselves
  * @param ofTenant whether the requests may go to a tenant
  */
 public record AuthGuardSpec(

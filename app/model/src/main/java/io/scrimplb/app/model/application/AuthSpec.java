@@ -36,14 +36,11 @@ public record AuthSpec(Map<String, String> users, String login, List<String> ema
     public static final String EVERYBODY = "*";
 
     /**
-     * The context of an {@code auth} filter. The registry fills in this record when it attaches the filter to an
-     * application.
+     * The context of an {@code auth} filter, supplied by the registry.
      *
-     * @param tenant the tenant that is charged for the CPU time of password checks, or an empty string to charge the
-     *     cluster's operator
+     * @param tenant the tenant whose CPU budget pays for password checks; empty for the operator
      * @param byOperator whether the operator configured the filter
-     * @param login the authentication service that the filter names; empty if it names none or the service cannot be
-     *     used
+     * @param login the filter's authentication service, if configured and usable
      */
     public record Scope(String tenant, boolean byOperator, Optional<LoginConfig> login) {
         public static final Scope UNKNOWN = new Scope("", false, Optional.empty());
@@ -143,8 +140,8 @@ public record AuthSpec(Map<String, String> users, String login, List<String> ema
     }
 
     /**
-     * Returns true, which applies this filter to non-HTTP connections as well as to HTTP requests. Such connections
-     * carry no credentials, so the filter rejects them all. They would otherwise bypass authentication.
+     * Returns true so that non-HTTP connections cannot bypass authentication. They carry no credentials and are always
+     * rejected.
      */
     @Override
     public boolean judgesConnections() {

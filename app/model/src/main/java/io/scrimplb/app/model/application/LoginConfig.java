@@ -53,11 +53,10 @@ public record LoginConfig(String name, Kind kind, List<String> headers, List<Str
     }
 
     /**
-     * Returns {@code Authorization} and {@code Cookie}, if they are listed in {@link #headers}.
+     * Returns the entries of {@link #headers} that carry credentials, namely {@code Authorization} and {@code Cookie}.
      *
-     * <p>The other headers in that list are stripped from all client requests, to prevent impersonation. These two are
-     * stripped only on domains that use this login, because applications elsewhere need them for their own
-     * authentication.
+     * <p>The application expects these headers to come from the login service, so the proxy strips the client's own
+     * values. This happens only on the domains that use this login.
      */
     public List<String> credentialHeaders() {
         return headers.stream().filter(LoginConfig::isCredential).toList();

@@ -71,8 +71,7 @@ public record LoginMisfit(String fault, String remedy) {
     }
 
     /**
-     * Returns a sentence that states the mistake and its remedy. The sentence lacks its subject, the filter name
-     * "auth", which the caller must prepend.
+     * Describes the mistake and its remedy. Prepend "auth " to get a complete sentence.
      *
      * @param clients who is affected, such as "clients of example.com"
      */

@@ -14,18 +14,18 @@ import java.util.Map;
 public interface ProblemCode {
 
     /**
-     * The defaults and text templates of a problem code.
+     * The default severity and the message templates for one kind of problem.
      *
-     * <p>In a template, <code>{name}</code> stands for the affected object, and <code>{machine}</code> for the affected
-     * machine. All other words in braces are parameters, whose arguments are passed in order of first appearance.
+     * <p>In a template, <code>{name}</code> is the affected object and <code>{machine}</code> is the affected machine.
+     * Other placeholders are filled from the arguments, in order of first appearance.
      *
      * @param kind the type of the affected object, such as "application"
      * @param summary a headline without a final period
-     * @param message full sentences that describe the problem and its consequences; empty to use the text of the
-     *     underlying causes
-     * @param hint full sentences that say what to do; may be empty
-     * @param condition the state of the affected object, such as {@link Problem#DOWN}; may be empty. If it is set,
-     *     reports that differ only in their arguments count as the same ongoing problem
+     * @param message the problem and its consequences, in full sentences. If empty, the messages of the underlying
+     *     problems are shown
+     * @param hint what to do, in full sentences; may be empty
+     * @param condition the object's state, such as {@link Problem#DOWN}, or empty. Reports with the same object and
+     *     state count as one problem, even if their text differs
      */
     record Definition(Severity severity, String kind, String summary, String message, String hint, String condition) {
 

@@ -10,8 +10,8 @@ public record Subject(String kind, String name) {
     public static final String APPLICATION = "application";
 
     /**
-     * The kind of subject for problems in a file that defines applications. If an application in a broken file keeps
-     * running on its last valid settings, the subject's name is that application's name. Otherwise the name is empty.
+     * The {@code kind} of a subject that is an application's configuration file. Such a subject carries the
+     * application's name only while the application still runs with its last valid settings.
      */
     public static final String APPLICATION_FILE = "application-config-dir";
 

@@ -178,9 +178,8 @@ public final class DocumentEditor {
     }
 
     /**
-     * Returns the index of the first counterpart of {@code element} in {@code list}, starting at {@code from}, or -1 if
-     * there is none. The counterpart of an object is an object with the same keys, whatever their values. For anything
-     * else, it is an equal element.
+     * Returns the first index of {@code element} at or after {@code from}, or -1. JSON objects are compared by their
+     * keys only.
      */
     private static int indexOfCounterpart(JsonNode element, JsonNode list, int from) {
         for (int i = from; i < list.size(); i++) {

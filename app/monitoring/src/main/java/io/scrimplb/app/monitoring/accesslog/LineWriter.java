@@ -92,8 +92,7 @@ final class LineWriter {
         try {
             out = target.open();
             if (!cutLine) {
-                // Clear the reported problem if it was only a failure to open the target. If a write failed, the
-                // problem remains until a write succeeds.
+                // A successful open clears an earlier open error. Only a successful write can clear a write error.
                 problems.set(List.of());
             }
             return true;

@@ -42,8 +42,8 @@ public final class RequestSampler {
     static final int KEPT_ORDINARY = 128;
 
     /**
-     * The maximum number of applications that get their own buffer for sampled requests that were neither failed nor
-     * slow. Further applications share one buffer. The limit keeps memory use to about 2 MB.
+     * Up to 32 applications get their own buffer for samples of normal requests. The rest share one buffer, which keeps
+     * memory use to about 2 MB.
      */
     static final int MAX_ORDINARY_RINGS = 32;
 
@@ -97,9 +97,8 @@ public final class RequestSampler {
         private final AccessLog unlogged = new Entrance(this, false);
 
         /**
-         * The time at which the leaky bucket that limits the sampling rate will be empty. Each sample adds a fixed
-         * interval, and samples are refused while this time is more than {@code burstNanos} away. Event loops update it
-         * without locking, so the limit is approximate.
+         * Sampling is rate-limited with a leaky bucket, and this is the time at which the bucket will be empty. Updates
+         * are not atomic, because the limit need not be exact.
          */
         private volatile long fullUntil = nanoTime.getAsLong();
 
@@ -196,11 +195,10 @@ public final class RequestSampler {
     }
 
     /**
-     * Returns the sampled requests and connections that the {@code log-requests} setting selects for logging, most
-     * recently finished first.
+     * Returns the requests recorded under the {@code log-requests} setting, most recently finished first.
      *
-     * <p>Filtering by the query's status class or search text is left to the caller. If the query has either, the
-     * caller must also apply the query's limit, after filtering.
+     * <p>This method does not filter by status class or search text. If the query has either, the caller must do that
+     * filtering and also enforce the query's limit.
      */
     public List<SampledRequest> log(LogQuery query) {
         long now = nanoTime.getAsLong();

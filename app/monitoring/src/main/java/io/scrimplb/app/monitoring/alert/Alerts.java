@@ -38,14 +38,13 @@ public final class Alerts implements AutoCloseable {
     private static final Duration LONGEST_INTERVAL = Duration.ofSeconds(5);
 
     /**
-     * A problem triggers an alert once it has lasted for the time set in {@code alerts.after}. We aim to poll the
-     * problem list this many times within that period.
+     * We aim to poll for problems five times during {@code alerts.after}, the delay before a problem triggers an alert.
      */
     private static final int EVALUATIONS = 5;
 
     /**
-     * We poll the problem list less often when polls are slow, but always at least this many times within the {@code
-     * alerts.after} delay. The load balancers need several polls to agree on who sends an alert.
+     * The minimum number of checks between the start of a problem and its alert ({@code alerts.after}). The load
+     * balancers need several rounds to agree on which of them sends the alert.
      */
     private static final int MIN_EVALUATIONS = 4;
 
@@ -61,8 +60,8 @@ public final class Alerts implements AutoCloseable {
     private static final Duration MESSAGE_LIFETIME = LONGEST_PAUSE.multipliedBy(3);
 
     /**
-     * Incidents restored from disk are treated as if a peer with this ID had reported them. The peer with the lowest ID
-     * is responsible for sending an alert, so this ID sorts last to ensure that a real load balancer is chosen.
+     * A dummy member ID for the incidents that were saved before a restart. The member with the lowest ID sends the
+     * alerts, so the dummy must sort after all real IDs.
      */
     private static final String PREDECESSOR = "\uffff";
 
@@ -93,11 +92,10 @@ public final class Alerts implements AutoCloseable {
     private @Nullable String saved;
 
     /**
-     * Creates the alert service. The suppliers are called on every poll.
+     * Creates the alert service. The suppliers are called each time the service checks for problems.
      *
-     * @param status supplies this load balancer's status, or empty during startup, to avoid false alarms
-     * @param shared supplies the shared configuration, which tells what is in maintenance. A problem that disappears
-     *     because maintenance has begun is not reported as solved
+     * @param status supplies this load balancer's status, or empty while it is still starting
+     * @param shared supplies the cluster's configuration, which tells what is under maintenance
      * @param file preserves the open incidents across restarts
      */
     public Alerts(
@@ -151,8 +149,8 @@ public final class Alerts implements AutoCloseable {
     }
 
     /**
-     * Polls the problem list and queues any alerts that are due. If the poll itself cannot be completed, stops sending
-     * our incidents to the peers, so that one of them eventually sends the alerts in our place.
+     * Polls for problems and queues any alerts that are due. If polling fails, we withdraw our incident reports so that
+     * a peer takes over alerting.
      */
     private void evaluateOrWithdraw(PeerView view) {
         boolean evaluated = false;
@@ -272,11 +270,10 @@ public final class Alerts implements AutoCloseable {
     }
 
     /**
-     * Returns each peer's latest incidents, keyed by member ID.
+     * Returns the incidents reported by the other load balancers, keyed by member ID.
      *
-     * <p>A peer that has left or stopped reporting is included once more and then forgotten. That last entry lists only
-     * the incidents for which the alert was delivered. We thus avoid repeating those alerts, and do not rely on the
-     * peer to send the others.
+     * <p>A load balancer may die before sending the alert for an incident. We omit such incidents, so that we stop
+     * waiting for that load balancer to send the alert.
      */
     private Map<String, Map<String, SharedIncident>> others(PeerView view, Instant now) {
         Map<String, Map<String, SharedIncident>> others = new HashMap<>();

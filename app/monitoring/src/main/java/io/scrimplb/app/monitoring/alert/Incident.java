@@ -26,8 +26,8 @@ final class Incident {
     static final Duration AWAY_LIMIT = Duration.ofMinutes(10);
 
     /**
-     * An incident stays open while the member that reported the problem is offline. If that member reconnects and does
-     * not report the problem again within this time, the problem counts as solved.
+     * A member that comes back online has 15 seconds to report its problem again. After that, the problem counts as
+     * solved.
      */
     static final Duration RETURN_GRACE = Duration.ofSeconds(15);
 

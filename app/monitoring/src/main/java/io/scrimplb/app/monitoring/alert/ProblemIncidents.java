@@ -26,13 +26,10 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Groups related problems into an incident, which causes a single alert. Not thread-safe.
+ * Groups related problems into incidents, so that each group causes only one alert. Not thread-safe.
  *
- * <p>Problems belong together if their {@code subject}, {@code state} and {@code key} are equal. Problems that have
- * neither a state nor a key are grouped by subject and summary.
- *
- * <p>To prevent alert floods, each tenant has a quota of incidents for each kind of subject, such as applications. The
- * operator has a larger quota. Problems beyond a quota are merged into one "too many alerts" incident.
+ * <p>To prevent alert floods, each tenant and the operator have a quota of incidents. Further problems are merged into
+ * a "too many alerts" incident.
  */
 final class ProblemIncidents {
     /**
@@ -175,9 +172,8 @@ final class ProblemIncidents {
                             .of(object)
                             .withSubject(quota.get())
                             .withSeverity(tracked.problem().severity()));
-            // The quota is used up, so add the problem to the shared "too many alerts" incident. Keep that incident
-            // open for QUOTA_PERIOD after its last problem is gone, so that it does not keep closing and reopening,
-            // with an alert each time.
+            // The alert quota is used up, so group all further problems into one "too many alerts" incident. Keep the
+            // incident open for an extra QUOTA_PERIOD, so that it does not repeatedly close and reopen.
             return open.getOrDefault(
                     others.key(), new Episode(others, Optional.empty(), since, now, false, QUOTA_PERIOD));
         }
@@ -202,9 +198,8 @@ final class ProblemIncidents {
     private static TrackedProblem track(Member self, Problem problem) {
         IncidentKind kind = IncidentKind.of(problem);
         Subject subject = problem.subject();
-        // A subject without a name, such as the access log, exists on every load balancer, so say which load balancer
-        // is meant. Use its name and address rather than its member ID, so that the incident keeps its identity after a
-        // restart.
+        // For a local problem, such as a failing access log, say which load balancer is affected. Use its name and
+        // address, because the member ID changes on restart.
         String place = subject.name().isEmpty()
                 ? subject + " on " + self.name() + " " + AddressText.of(self.address())
                 : subject.toString();

@@ -14,13 +14,10 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Records which cluster members are online. When a member stops reporting a problem, this shows whether the problem was
- * solved or the member just went offline. Immutable.
+ * An immutable snapshot of which cluster members are online. An offline member stops reporting its problems, and alerts
+ * must not mistake this silence for recovery.
  *
- * <p>Members are identified by names such as "the backend web1". A tenant's backend gets a new name when it restarts;
- * all other members keep theirs.
- *
- * @param backends maps each backend's handle to its name
+ * @param backends maps each backend's handle to a name such as "the backend web1"
  * @param present the names of the online members
  */
 record Reporters(Map<String, String> backends, Set<String> present) {
@@ -31,8 +28,8 @@ record Reporters(Map<String, String> backends, Set<String> present) {
         for (MemberStatus member : members) {
             if (member.role() == Role.BACKEND) {
                 Claims claims = member.claims();
-                // Identify the operator's backends by host name, but tenants' backends by their handle. A backend
-                // reports its own host name, so a tenant could use it to pose as another machine.
+                // Use host names only for the operator's backends. A tenant could report a false host name to pose as
+                // another machine.
                 String name =
                         "the backend " + (claims != null && claims.isOperator() ? member.host() : member.handle());
                 backends.put(member.handle(), name);

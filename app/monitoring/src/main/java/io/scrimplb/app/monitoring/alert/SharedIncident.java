@@ -12,13 +12,13 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * The state of an incident, as exchanged between load balancers.
+ * One load balancer's report to the others about an incident. An incident is a single occurrence of a problem.
  *
  * @param tracked the problem, without its message text
  * @param seen whether the sender currently sees the problem
  * @param since when the incident began
- * @param over tells the receiver that any incident of this problem that began at or before this time has been resolved;
- *     {@link Instant#EPOCH} if there is nothing to tell
+ * @param over all occurrences that began up to this time are resolved, so late reports about them can be ignored.
+ *     {@link Instant#EPOCH} if no occurrence has been resolved
  */
 record SharedIncident(TrackedProblem tracked, State state, boolean seen, Instant since, Instant over) {
     /**

@@ -27,8 +27,8 @@ record WebhookResponse(int status, Optional<Duration> retryAfter, String text) {
 
     private static final int MAX_CHARS = 200;
     /**
-     * A webhook URL may contain a secret, so error messages mask any part of it that has at least this many characters.
-     * Shorter parts, such as {@code api}, stay visible.
+     * Error messages mask URL parts of six or more characters, which could be secrets. Short parts like {@code api}
+     * stay visible.
      */
     private static final int SHORTEST_SECRET = 6;
 

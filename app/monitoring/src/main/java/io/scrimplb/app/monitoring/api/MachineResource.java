@@ -122,9 +122,8 @@ public final class MachineResource implements Feature, MembershipEvents {
             String host = member.map(MemberStatus::host).orElse(listing.name());
             String handle = member.map(MemberStatus::handle).orElse(host);
             boolean away = listing.present().isEmpty();
-            // The console normally shows a backend and a load balancer on the same machine in one row. However, a
-            // tenant's backend needs its own row to show a Revoke button, and a backend with an outdated secret needs
-            // one to show a warning.
+            // The console normally shows one row per machine. A process gets a separate row if it needs its own Revoke
+            // button (tenants) or a warning about an outdated secret.
             boolean needsOwnRow = !listing.claims().isOperator() || !listing.hasPresentSecret();
             // Show the full name if the short one is ambiguous. Always show it for a tenant's backend, which could
             // otherwise pose as one of the operator's machines.

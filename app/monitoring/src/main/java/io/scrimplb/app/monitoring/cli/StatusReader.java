@@ -120,10 +120,7 @@ final class StatusReader {
 
     private record Lists(List<MemberEntry> members, List<ProblemEntry> problems, List<String> unanswered) {}
 
-    /**
-     * An application as listed in a backend's status response. That response normally leaves {@code endpoints} empty. A
-     * non-empty list is its way of saying that the application is asleep.
-     */
+    /** An application in a backend's status response. Endpoints are listed only while the application is asleep. */
     private record Offered(String name, @Nullable String protocol, List<String> routes, List<Sleeping> endpoints) {
         ApplicationEntry toEntry() {
             return new ApplicationEntry(

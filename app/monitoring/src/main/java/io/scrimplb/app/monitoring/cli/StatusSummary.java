@@ -102,8 +102,8 @@ final class StatusSummary {
     }
 
     /**
-     * Describes the cluster's first reported problem. If none is reported, points out that there are no applications,
-     * or that some are closed for maintenance. Returns empty if none of this applies.
+     * Returns a message about what most needs the user's attention, or empty if all is well. Reported problems take
+     * priority over notices such as "shop is closed for maintenance".
      */
     static Optional<String> trouble(Status fleet, List<ApplicationEntry> applications) {
         int more = fleet.problems().size() - 1;

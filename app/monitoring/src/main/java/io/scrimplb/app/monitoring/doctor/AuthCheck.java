@@ -92,9 +92,8 @@ final class AuthCheck {
     }
 
     /**
-     * Runs the check on a backend. Warns about each application that has an auth filter and listens on all interfaces.
-     * The filter runs on the load balancer, so clients could bypass it by connecting to the application directly. Only
-     * filters declared on this backend are considered, because it cannot see the load balancer's configuration.
+     * Warns about a backend's applications that require a login but listen on all interfaces. Clients could bypass the
+     * login by connecting directly. Auth filters configured on the load balancer are not visible to this check.
      */
     static List<Problem> run(List<Application> applications, IntPredicate isOpen) {
         return applications.stream()
@@ -115,9 +114,8 @@ final class AuthCheck {
     }
 
     /**
-     * Returns whether another program listens on {@code port} on all interfaces, which would let clients bypass the
-     * load balancer's authentication. Ports on which Scrimp LB itself serves an application are ignored, because they
-     * accept connections only from load balancers.
+     * Returns whether another program exposes {@code port} on all interfaces, letting clients bypass the load
+     * balancer's authentication. Scrimp LB's own application ports are safe, because they admit only load balancers.
      */
     static boolean listensEverywhere(int port) {
         return SocketTable.listeners(port).stream()

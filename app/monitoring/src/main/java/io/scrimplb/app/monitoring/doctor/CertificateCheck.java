@@ -25,8 +25,8 @@ final class CertificateCheck {
         if (certificates.stream()
                 .anyMatch(one -> one.origin() == CertificateSource.SELF_SIGNED
                         || one.problem().isPresent())) {
-            // Not all certificates are fine, so this check cannot report success. List only the certificates that are
-            // still being ordered; listing the others would duplicate problems that the operator is already shown.
+            // Report only the certificates that are still being ordered. Other certificate problems are already shown
+            // elsewhere.
             return certificates.stream()
                     .filter(CertificateStatus::isBeingOrdered)
                     .flatMap(certificate -> certificate.problem().stream())

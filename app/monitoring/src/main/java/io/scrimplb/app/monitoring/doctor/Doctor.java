@@ -30,10 +30,7 @@ public final class Doctor {
     static final String ALERTS = "alerts";
     static final String REQUESTS = "requests";
 
-    /**
-     * The report starts with the problems that the process had detected before the checks ran. At most this many are
-     * listed, and the rest are only counted.
-     */
+    /** Maximum number of already known problems to list in the report. The rest are only counted. */
     private static final int MAX_KNOWN = 100;
 
     /** Maximum number of findings to list per check. The rest are only counted. */
@@ -61,12 +58,10 @@ public final class Doctor {
     }
 
     /**
-     * Creates a doctor whose report starts with the problems that the process has already detected, followed by the
-     * results of the checks. If such a problem concerns an area such as "ports", a check's "ok" for that area is
-     * omitted.
+     * Creates a doctor that reports already known problems as well as the results of its own checks.
      *
-     * @param known supplies the problems already detected
-     * @param checks creates the checks anew for each run, to save memory between runs
+     * @param known supplies the problems that were detected elsewhere, such as a port conflict
+     * @param checks creates the checks anew for each run, so that they use no memory in between
      */
     Doctor(Callable<List<Problem>> known, Supplier<List<Check>> checks, Duration limit) {
         this.known = known;

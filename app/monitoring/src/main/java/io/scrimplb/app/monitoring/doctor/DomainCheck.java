@@ -94,9 +94,8 @@ final class DomainCheck {
                         .filter(address -> !own.contains(address))
                         .findFirst()
                         .orElseThrow();
-                // The domain resolves to an address that is not ours. Either the DNS record is wrong, or this is the
-                // public address of a NAT gateway in front of us. Assume that the record is wrong if the address is
-                // private, or if we need no NAT because we have a public address of that IP version.
+                // The domain points to an unfamiliar address, which is fine if we are behind a NAT gateway. We rule out
+                // NAT if that address is private, or if we have our own public address.
                 boolean known = PrivateAddresses.isPrivate(other)
                         || own.stream().anyMatch(ours -> !PrivateAddresses.isPrivate(ours) && sameFamily(ours, other));
                 (known ? foreign : translated).add(domain + " (" + other.getHostAddress() + ")");

@@ -96,8 +96,7 @@ final class EndpointCheck {
         applications.forEach(application -> evaluate(application, results, reported, findings));
         long healthy = count(applications, results, EnumSet.of(Result.LISTENING));
         if (healthy > 0) {
-            // Count the applications that should be up: those with a test result, plus those with no endpoints at all.
-            // Endpoints that were deliberately taken out of service have no result, so they do not add to the total.
+            // Count the applications that should be up, leaving out those deliberately taken out of service.
             long all = count(applications, results, EnumSet.allOf(Result.class))
                     + applications.stream()
                             .filter(application -> application.endpoints().isEmpty())
@@ -114,9 +113,10 @@ final class EndpointCheck {
     }
 
     /**
-     * Returns the result of the endpoint's connection test, or null if there was no test. For an endpoint behind a
-     * tunnel, the test does not reach the application itself. Such an endpoint is therefore reported as {@code REFUSED}
-     * if the proxy has ejected it after failures, whatever the test found.
+     * Returns the result of the endpoint's connection test, or null if untested.
+     *
+     * <p>Connecting to a tunnel can succeed even when the application behind it is down. If the proxy has ejected such
+     * an endpoint, we report {@code REFUSED} regardless of the test.
      */
     private static @Nullable Result result(EndpointStatus endpoint, Map<String, Result> results) {
         Result found = results.get(endpoint.address());

@@ -5,12 +5,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Keeps the counters labelled "other" from decreasing. Not thread-safe.
- *
- * <p>Only a limited number of applications and endpoints get their own series, and the rest are summed under "other".
- * That sum drops when one of them is removed, which Prometheus would mistake for a counter reset. This class instead
- * reports a total that grows whenever the sum has grown since the previous scrape. The total can be slightly low,
- * because a drop hides growth in the same interval.
+ * When there are too many applications or endpoints, the excess counters are summed under the label "other". Removing
+ * an application lowers that sum, which Prometheus mistakes for a counter reset. This class prevents that by counting
+ * only the increases between scrapes. Not thread-safe.
  */
 final class OverflowTotals {
     private record Key(String metric, List<String> labels) {}

@@ -34,8 +34,8 @@ final class ClockSkewTracker {
     }
 
     /**
-     * Returns the clock skew if it differs from the value last returned and has been steady for {@code LASTS_NANOS}.
-     * The caller should log it.
+     * Returns the clock skew if it has changed since it was last logged, and marks it as logged. Brief fluctuations are
+     * ignored.
      */
     synchronized Optional<ClockSkew> changeToLog(long nanos) {
         if (difference.equals(logged) || nanos - sinceNanos < LASTS_NANOS) {

@@ -13,8 +13,8 @@ import java.util.TreeSet;
 /**
  * Prevents an event from being streamed to the same client twice. Not thread-safe.
  *
- * <p>Several load balancers may report the same event, and the earliest of their timestamps is used. An event that was
- * already sent can therefore reappear with a slightly earlier timestamp. This class treats that as a duplicate too.
+ * <p>A copy with a slightly earlier timestamp also counts as a duplicate. Such copies appear when several load
+ * balancers report the same event.
  */
 final class EventDeduplicator {
     private final Map<String, TreeSet<Instant>> times = new HashMap<>();

@@ -19,8 +19,8 @@ public final class EventFeed implements Feature {
     private static final Duration INTERVAL = Duration.ofSeconds(1);
 
     /**
-     * Each poll also fetches events up to this old, so that none are missed. An event may already be old when we first
-     * see it, if its load balancer was unresponsive or has a slow clock.
+     * How far back each poll looks. The overlap catches late events from a load balancer that was unresponsive or has a
+     * slow clock.
      */
     private static final Duration LATE = Duration.ofMinutes(1);
 

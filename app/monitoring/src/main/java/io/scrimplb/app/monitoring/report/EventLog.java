@@ -33,10 +33,7 @@ public final class EventLog {
      */
     static final int CAPACITY = 1_000;
 
-    /**
-     * The threshold for detecting that the system clock was set back. That is assumed when the clock is more than this
-     * far behind the timestamp of the last logged event.
-     */
+    /** If the last event is more than a minute in the future, we assume that the clock was set back. */
     private static final Duration JUMP = Duration.ofMinutes(1);
 
     /** The earliest believable date. Anything earlier means that the system clock is not set yet. */
@@ -44,10 +41,8 @@ public final class EventLog {
 
     private record Entry(Instant time, ClusterEvent event) {
         /**
-         * Returns this event's eviction group. A full log evicts from the largest group.
-         *
-         * <p>The operator's events form one group per kind. Events caused by tenants or their applications all go into
-         * the single group {@code "@"}, so that a flood of them evicts other tenant events rather than the operator's.
+         * Returns the event's category. When the log is full, it drops an event from the largest category. All tenants
+         * share one category, so a flood of their events cannot push out the operator's.
          */
         String group() {
             return event.byTenant()

@@ -30,9 +30,8 @@ public final class FailureEvents {
     static final Set<String> KINDS = Set.of(FAILING, RECOVERED);
 
     /**
-     * Number of consecutive samples with a high error rate needed to report an application as failing. Samples cover
-     * overlapping periods, so one brief burst of errors can show up in three of them. Requiring four ignores such a
-     * burst.
+     * An application is reported as failing after four consecutive samples with a high error rate. Three are not
+     * enough, because one short burst of errors can appear in three overlapping samples.
      */
     static final int SAMPLES_TO_BEGIN = 4;
 

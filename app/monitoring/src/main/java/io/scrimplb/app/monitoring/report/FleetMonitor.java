@@ -29,7 +29,7 @@ public final class FleetMonitor implements Feature {
      */
     private static final int PAUSE_FACTOR = 100;
 
-    /** The polling interval while there are requests, but no endpoint fails and no route changes. */
+    /** The polling interval during normal operation, when traffic flows without failures or route changes. */
     private static final Duration HEALTHY_PAUSE = Duration.ofSeconds(10);
 
     /** The maximum polling interval, which is also used while there are no requests or route changes. */
@@ -142,8 +142,7 @@ public final class FleetMonitor implements Feature {
         last = now;
         pollNanos = System.nanoTime() - start;
         if (first) {
-            // The downtime recorded for a restart lasts until observe() is first called. Call it now, because waiting
-            // for the next periodic sample would overstate the downtime.
+            // Take the first sample right away, to avoid overstating the downtime caused by a restart.
             observe();
         }
     }

@@ -30,10 +30,7 @@ final class HistoryFile {
     /** The average write budget, about 170 MB per day. Larger files are written less often to limit disk wear. */
     private static final int BYTES_PER_SECOND = 2_000;
 
-    /**
-     * The maximum interval between writes. The interval grows with the file's size, to keep disk writes within {@code
-     * BYTES_PER_SECOND}, but stops growing at this value even if that rate is then exceeded.
-     */
+    /** Larger files are saved less often to limit disk wear, but the interval never exceeds 15 minutes. */
     private static final Duration LONGEST_PAUSE = Duration.ofMinutes(15);
 
     private static final int FORMAT = 1;

@@ -12,10 +12,7 @@ import java.util.Map;
 
 /** Sums the time series of several load balancers. Stateless. */
 final class HistoryMerge {
-    /**
-     * The maximum number of time steps that are cut from the end of a merged chart because some load balancer has no
-     * data for them yet. A load balancer that lags further behind does not shorten the chart.
-     */
+    /** A merged chart ends up to two time steps early, to give lagging load balancers time to supply their data. */
     private static final int LATE_STEPS = 2;
 
     private static final double MICROS_PER_SECOND = 1e6;
@@ -23,8 +20,8 @@ final class HistoryMerge {
     private static final String[] PERCENTILE_FIELDS = {"p50-seconds", "p95-seconds", "p99-seconds"};
 
     /**
-     * The minimum weight of a load balancer's latencies when they are merged with those of the others. The weight is
-     * normally its request rate. The minimum keeps the latencies from being lost if that rate is close to zero.
+     * When latencies are merged, each load balancer is weighted by its request rate. This minimum ensures that the
+     * weight is never zero, even with hardly any traffic.
      */
     private static final double MIN_WEIGHT = 0.001;
 
@@ -58,9 +55,8 @@ final class HistoryMerge {
     }
 
     /**
-     * Returns the time step at which the merged chart ends. Some load balancers have more recent data than others, so
-     * the chart ends where the first of them runs out of data. Load balancers that are more than {@code LATE_STEPS}
-     * behind the newest data are not considered.
+     * Returns the last time step for which all load balancers have data. Load balancers more than {@code LATE_STEPS}
+     * behind are ignored.
      */
     private static int last(List<JsonNode> parts) {
         int newest = parts.stream().mapToInt(HistoryMerge::last).max().orElse(0);

@@ -7,8 +7,8 @@ import java.util.Optional;
 /** Learns an application's typical latency in order to detect slow requests. Not thread-safe. */
 final class LatencyBaseline {
     /**
-     * The number of samples after which a measurement has lost half its weight in the baseline. That many samples take
-     * 15 minutes, so a brief slowdown barely changes the baseline.
+     * The half-life of a latency measurement: 15 minutes, expressed as a number of samples. This is long enough that a
+     * brief slowdown barely changes the baseline.
      */
     private static final int HALF_LIFE = HistorySpan.POINTS;
 
@@ -60,10 +60,8 @@ final class LatencyBaseline {
     }
 
     /**
-     * Returns a short message if the current median latency is far above the usual median.
-     *
-     * <p>The baseline keeps learning during a slowdown, so slow requests gradually become "usual". The median is used
-     * because it resists this much longer than the 95th percentile, which would rise within minutes.
+     * Returns a short message if the median latency is far above its usual value. We compare medians because a few
+     * minutes of slow requests barely change the long-term median.
      */
     Optional<String> slowness() {
         double now = last.percentile(HALF);

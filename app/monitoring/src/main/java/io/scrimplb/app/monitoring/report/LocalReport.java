@@ -301,8 +301,7 @@ public final class LocalReport {
     /**
      * Converts a sampled request to its API form.
      *
-     * @param log the {@code /api/v1/log} query being answered, or null for other API calls. If not null, the entry also
-     *     includes its position in the log and, if the query asks for it, the client's address
+     * @param log the {@code /api/v1/log} query, or null to omit the log position and client address
      */
     private static RequestEntry entry(
             SampledRequest request, Map<String, EndpointStatus> endpoints, @Nullable LogQuery log) {

@@ -62,9 +62,8 @@ final class StatusChanges {
     }
 
     /**
-     * Marks each event about a tenant's backend as caused by a tenant. The event log limits the number of such events,
-     * so that tenants cannot flood it. A backend is assumed to be a tenant's unless it is known to have operator
-     * rights.
+     * Marks the events that concern tenants' backends. The event log limits such events, so that a tenant cannot flood
+     * it.
      */
     private void markTenants() {
         if (events.isEmpty()) {
@@ -276,9 +275,8 @@ final class StatusChanges {
     }
 
     /**
-     * Adds an event about a problem, and marks it as caused by a tenant if the problem concerns a tenant's application
-     * or a lease. These are recognized by their qualified names, such as {@code blog@example.com}. A load balancer's
-     * name can have the same form, so problems with a load balancer's certificates are explicitly excluded.
+     * Adds an event about a problem, and notes whether a tenant caused it. Tenants' applications are recognized by
+     * names like {@code blog@example.com}.
      */
     private void addProblemEvent(Problem problem, ClusterEvent event) {
         Subject subject = problem.subject();

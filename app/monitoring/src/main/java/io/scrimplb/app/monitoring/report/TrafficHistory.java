@@ -61,8 +61,8 @@ public final class TrafficHistory {
     private static final int EXPIRED_SAMPLES = HistorySpan.POINTS * HistorySpan.MONTH.stepSeconds() / STEP_SECONDS;
 
     /**
-     * A late sample would leave a gap in the charts, so its traffic is spread evenly over the points that it missed. At
-     * most this many points are filled in that way.
+     * If sampling runs late, the charts can miss some points. We fill in up to two of them by spreading the measured
+     * traffic evenly.
      */
     private static final int MAX_MISSED = 2;
 
@@ -227,11 +227,8 @@ public final class TrafficHistory {
     }
 
     /**
-     * Creates charts for newly active applications. Once the limit is reached, this requires evicting the charts of
-     * another application, normally an idle one.
-     *
-     * <p>The operator's applications take priority over those of tenants. They can displace even a busy tenant
-     * application, and are never displaced by one.
+     * Creates charts for newly active applications, evicting idle applications' charts if necessary. The operator's
+     * applications always take priority over tenants' applications, even busy ones.
      */
     private void admit() {
         applications.values().removeIf(history -> history.idleSamples > EXPIRED_SAMPLES);

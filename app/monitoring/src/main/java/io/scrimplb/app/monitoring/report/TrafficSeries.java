@@ -142,8 +142,8 @@ final class TrafficSeries {
             means[i] = in.readFloat();
         }
         in.readFully(sketches);
-        // The newest point's latency histogram was saved only as percentiles, so rebuild it from those. addTo() adds
-        // 1,000 counts per unit of its last argument, so passing requests / 100 gives about 10 counts per request.
+        // Rebuild the latency histogram from the saved percentiles, giving each request a weight of 10. Since addTo()
+        // multiplies its argument by 1,000, we pass requests / 100.
         double requests = (double) means[slot(current) * FIELDS.size()]
                 * samples[slot(current)]
                 * HistorySpan.QUARTER.stepSeconds();

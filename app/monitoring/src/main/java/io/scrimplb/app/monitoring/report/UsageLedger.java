@@ -38,8 +38,8 @@ final class UsageLedger {
     static final int MAX_ACCOUNTS = 20_000;
 
     /**
-     * The heap size divided by this value limits how many applications the ledger tracks. Serving an application takes
-     * more heap than this, so the ledger has room for as many as the process can serve.
+     * Scales the number of tracked applications to the heap size; for example, 100 MB allows 5,000. A heap of that size
+     * cannot serve more applications anyway.
      */
     private static final int HEAP_BYTES_PER_ACCOUNT = 20_000;
 
@@ -98,8 +98,8 @@ final class UsageLedger {
     private Map<String, Account> accounts = new HashMap<>();
 
     /**
-     * The timestamp of the usage collected in {@code Account.open}, in epoch milliseconds. It determines the interval
-     * of the history to which that usage will be added.
+     * The time under which the pending usage in {@code Account.open} will be recorded in the history, in epoch
+     * milliseconds.
      */
     private long openMillis;
 
@@ -115,9 +115,8 @@ final class UsageLedger {
     private boolean alone;
 
     /**
-     * The start of the downtime that was recorded for this load balancer's last restart, in epoch milliseconds. If the
-     * system clock turns out to have been fast at startup, too much downtime was recorded, and this value is needed to
-     * correct it.
+     * When the downtime caused by our last restart began, in epoch milliseconds. We keep this to correct the downtime
+     * if the system clock turns out to have been ahead.
      */
     private long outageFrom;
 
@@ -345,9 +344,8 @@ final class UsageLedger {
     }
 
     /**
-     * Writes as many usage records as fit within the file's size limit. So that only the least valuable are left out,
-     * the daily figures of all applications come first, followed by the finer-grained figures. Within each group,
-     * applications are ordered by importance.
+     * Writes usage records until the file is full, most valuable first. All daily figures come before finer-grained
+     * figures, and important applications before the others.
      */
     synchronized void write(HistoryFile.Output out) throws IOException {
         accounts.values().forEach(this::settle);

@@ -11,8 +11,8 @@ import java.util.Set;
 /** Computes each application's usage since the previous reading of the traffic counters. Not thread-safe. */
 final class UsageMeter {
     /**
-     * A removed application may still have traffic on open connections, so its counters continue to be read until they
-     * have stayed unchanged for this many readings (one hour).
+     * A removed application is metered until it has been idle for an hour (900 readings). Its open connections may
+     * still carry traffic.
      */
     private static final int LINGER_READINGS = 900;
 

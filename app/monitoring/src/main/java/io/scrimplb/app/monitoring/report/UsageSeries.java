@@ -15,15 +15,12 @@ final class UsageSeries {
     static final byte[] EMPTY = {};
 
     /**
-     * The capacity of this buffer in time steps, which is about twice the normal length of a history. A history can
-     * grow beyond its normal length if a wrong system clock causes usage to be recorded under extra steps.
+     * The maximum number of data points. About half of them are normally used; the rest is room for points recorded
+     * while a clock was wrong.
      */
     private static final int MAX_STEPS = 64;
 
-    /**
-     * How many time steps a history may hold beyond its requested length. If the system clock is briefly wrong, usage
-     * is recorded under additional steps with the wrong time. Without spare room, these would push out valid steps.
-     */
+    /** Room for two extra data points, so that points recorded with a wrong system clock do not evict valid ones. */
     private static final int SPARE_STEPS = 2;
 
     /** Maximum size of a packed series. Each number takes at most ten bytes. */
@@ -129,8 +126,7 @@ final class UsageSeries {
     }
 
     /**
-     * Adds usage to the current time step. If the step is new and the history is full, up to two old steps are evicted.
-     * Steps are never evicted just because of their age, since a jump of the system clock would then erase the whole
+     * Adds usage to the current time step. Old steps are evicted only to make room, so a clock jump cannot erase the
      * history.
      *
      * @param length the number of steps to retain

@@ -176,8 +176,8 @@ public final class BackendCore {
     }
 
     /**
-     * Returns the feature that joins and leaves the cluster. A module can use it as a reference point when inserting
-     * its own features into the {@link #starting} and {@link #leaving} orders.
+     * Returns the feature that joins and leaves the cluster. Modules can place their own features before or after it in
+     * {@link #starting} and {@link #leaving}.
      */
     public BackendMembership cluster() {
         return cluster;

@@ -78,8 +78,8 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
     private final ConfigurationWatch watch;
 
     /**
-     * Completes when the control loop has applied the latest policy. The Boolean has no meaning. It replaces the status
-     * that the control loop returns, so that this field does not keep that status in memory.
+     * Completes when the control loop has applied the latest policy. The value is a dummy, to avoid keeping the real
+     * result in memory.
      */
     private volatile CompletableFuture<Boolean> policyApplied = CompletableFuture.completedFuture(true);
 
@@ -169,9 +169,8 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
 
     private RegistryPolicy policy(SharedConfig shared) {
         Set<InetSocketAddress> own = new HashSet<>(ownAddresses.get());
-        // Members may not announce any address in 'own' as an endpoint. Add the internal ports on which this process
-        // serves directories and sockets. Otherwise a member could point its application at such a port and expose the
-        // content without the filters that protect it.
+        // We serve local directories and Unix sockets through internal ports. A backend must not register such a port
+        // as its own endpoint, because that bypasses the site's access filters.
         local.ports().forEach(port -> own.add(new InetSocketAddress(port)));
         return ConfigMapper.of(loaded.config().loadBalancer(), startedTls, listen, own, shared);
     }
@@ -274,9 +273,8 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
     }
 
     /**
-     * Returns a placeholder application for each static backend whose definition is invalid. A placeholder claims
-     * whatever routes can still be read from the definition, and rejects all requests for them, so that those requests
-     * cannot reach another application.
+     * Returns placeholders that block the routes of invalid static backends. This keeps requests for those routes from
+     * reaching another application.
      */
     private static List<Application> unreadableBackends(Configuration all, SharedConfig read) {
         List<Application> closed = new ArrayList<>();

@@ -259,9 +259,8 @@ public final class BalancerCore {
         this.placements = Feature.onOpen(to -> to.addListener(answers));
         this.proxyShutdown = Feature.onClose(proxy::close);
 
-        // Features receive each cluster view in the order in which they are opened. The peer list and readiness must be
-        // updated before routing sees a view. Routing gets its views from 'tunnels', so keep 'tunnels' last in this
-        // call.
+        // When a member joins or leaves, the features are notified in this order. Keep 'tunnels' last in this call: it
+        // triggers a routing update, which needs the new peer list and readiness.
         opening.last(stateFiles, cluster, credentials, access, config, readiness, local, tunnels);
         opening.last(
                 conditions,
@@ -303,8 +302,8 @@ public final class BalancerCore {
     }
 
     /**
-     * Returns a feature that registers the common admin API resources. It also registers sources of problem reports,
-     * such as missing certificates, that have no {@code Feature} of their own to do so.
+     * Returns a feature that registers the common admin API resources and miscellaneous problem reports, such as
+     * missing certificates.
      */
     private Feature api(RolloutService rollouts, LeaseService leases, MissingCertificates uncovered) {
         return Feature.onOpen(to -> {
@@ -550,8 +549,8 @@ public final class BalancerCore {
     }
 
     /**
-     * Returns the feature that tells members how their applications are routed. It is exposed so that a module can
-     * position its own features relative to it in the {@link #opening} order.
+     * Returns the feature that tells backends at which URLs their applications are served. Modules can open their own
+     * features before or after this one; see {@link #opening}.
      */
     public Feature placements() {
         return placements;

@@ -13,14 +13,13 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes clients wait until the load balancer's routes are up to date. With stale routes, a request could get a needless
- * 503 or reach an application that has since been disabled. Thread-safe.
+ * Makes clients wait until the load balancer's routes are up to date. Stale routes could cause a needless 503 or lead
+ * to a disabled application. Thread-safe.
  *
- * <p>At startup, the proxy does not accept connections yet, so clients wait in the kernel's listen backlog.
+ * <p>At startup, clients wait in the kernel's listen backlog.
  *
- * <p>Routes also go stale if the process is suspended and misses updates. To detect this, the routes have an expiry
- * time, which this class keeps extending while the process runs. After a suspension they have expired, and requests
- * wait until they are current again.
+ * <p>A suspended process can also miss updates. The routes therefore expire unless this class renews them regularly.
+ * After a suspension, requests wait until the process has caught up.
  */
 public final class ClientGate implements AutoCloseable {
     /**
@@ -57,8 +56,7 @@ public final class ClientGate implements AutoCloseable {
 
     /**
      * @param accept tells the proxy to accept connections
-     * @param expireRoutesAt tells the proxy when to regard its routes as stale and make requests wait. This class keeps
-     *     postponing that time, so it is normally reached only if the process is suspended
+     * @param expireRoutesAt sets when the proxy's routes become stale and requests must wait
      * @param nanoTime a monotonic clock such as {@link System#nanoTime}
      */
     ClientGate(Runnable accept, LongConsumer expireRoutesAt, Worker worker, LongSupplier nanoTime) {

@@ -110,8 +110,8 @@ public final class ClusterMembership implements Feature {
     @Override
     public void start() throws StartException {
         ClusterAddress place = ClusterAddress.of(loaded, Role.LOAD_BALANCER);
-        // The callback below ignores address changes until join() has returned. No change is missed, because the
-        // routing policy, which needs the address, is built only after that.
+        // The last argument reports changes of our IP address to the routing code. Changes during join() can be
+        // ignored, because routing has not read the address yet.
         Membership joined = MovingMembership.join(
                 loaded.config(),
                 identity,
@@ -205,8 +205,8 @@ public final class ClusterMembership implements Feature {
     }
 
     /**
-     * Returns this load balancer's admin address, and the advertised and bound addresses of its cluster port. Backends
-     * must not announce these as endpoints, or client requests would be forwarded to them.
+     * Returns this load balancer's admin and cluster addresses. They must never receive client traffic, so backends may
+     * not announce them as endpoints.
      */
     Set<InetSocketAddress> ownAddresses(Optional<InetSocketAddress> admin) {
         Set<InetSocketAddress> own = new HashSet<>();
@@ -288,7 +288,7 @@ public final class ClusterMembership implements Feature {
         return wasOnlyBalancer;
     }
 
-    /** Withdraws the address that this member published for other machines to join through, and leaves the cluster. */
+    /** Removes our address from the seed list and leaves the cluster. */
     @Override
     public void leave() {
         renewal.close();

@@ -27,11 +27,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Predicts the effects of a change to the shared configuration. Effects on routes and filters are found by running the
- * {@link Planner}. Calls may block.
+ * Predicts the effects of a change to the shared configuration by running the {@link Planner}. Calls may block.
  *
- * @param startedTls the TLS settings that the process started with. The ACME settings are taken from here rather than
- *     from {@code file}, because changes to them take effect only after a restart
+ * @param startedTls the TLS settings at startup, needed because ACME changes require a restart
  */
 record DocumentPreview(LoadBalancerConfig file, TlsConfig startedTls, ControlLoop control) {
     /** Timeout for getting the current plan. It should expire only if the load balancer is shutting down. */

@@ -153,11 +153,11 @@ public final class LoadBalancerStatus implements Feature {
     }
 
     /**
-     * Cheap fingerprints that tell whether the status is worth computing again.
+     * A cheap fingerprint of the status. While it stays the same, callers need not recompute the status.
      *
-     * @param changes changes with the routes and the detected problems. While there is traffic, it also changes with the
-     *     failures and the health of the endpoints
-     * @param traffic changes with every request
+     * @param changes a hash of the routes, the problems and the endpoints' health. A health change shows up only after
+     *     further traffic
+     * @param traffic a sum of traffic counters, which changes with every request
      */
     public record Activity(long changes, long traffic) {}
 

@@ -41,8 +41,8 @@ record ProxyUpdater(
         boolean listens)
         implements ControlOutput {
     /**
-     * When a backend leaves the cluster, we connect to its endpoints to see whether they are still running. This is the
-     * connect timeout. It leaves time for one TCP retransmission, which happens after 1 second.
+     * When a backend leaves the cluster, we try to connect to its applications to see whether they still run. This
+     * timeout is long enough to survive one lost packet.
      */
     private static final Duration CHECK_TIMEOUT = Duration.ofMillis(2_500);
 

@@ -30,15 +30,14 @@ public final class Readiness implements MembershipEvents, Feature {
     static final long SETTLE_WITHOUT_ROUTES_NANOS = TimeUnit.SECONDS.toNanos(60);
 
     /**
-     * A load balancer that cannot find its cluster reports "not ready" for this long, and then stops waiting for it.
-     * Waiting forever could deadlock, because in some networks, backends can reach a load balancer only once it reports
-     * "ready".
+     * A load balancer that cannot find its cluster stops waiting after five minutes. Some networks route traffic only
+     * to ready load balancers, so backends cannot join until we report ready.
      */
     static final long ISOLATION_NANOS = TimeUnit.MINUTES.toNanos(5);
 
     /**
-     * How long a process started with {@code --replace} delays readiness while it looks for the cluster and the first
-     * backend. With the normal limits of a minute or more, the handover from the old process would time out first.
+     * With {@code --replace}, we wait only ten seconds for the cluster and the first backend. The normal wait of a
+     * minute or more exceeds the handover timeout.
      */
     static final long SETTLE_WHILE_REPLACING_NANOS = TimeUnit.SECONDS.toNanos(10);
 
@@ -117,8 +116,8 @@ public final class Readiness implements MembershipEvents, Feature {
     }
 
     /**
-     * Restarts the wait for backends to announce their applications when this load balancer first meets another member.
-     * No announcement can arrive before that contact, which may happen long after startup.
+     * Restarts the wait for backends' announcements on first contact with another member. That contact may come long
+     * after startup, and no announcement can arrive earlier.
      */
     @Override
     public void viewChanged(ClusterView view) {
@@ -127,9 +126,8 @@ public final class Readiness implements MembershipEvents, Feature {
         if (!joined || (firstOther && !replacing)) {
             beginToAsk();
         } else if (firstOther) {
-            // This process is replacing another one, and that handover would time out if we restarted the whole wait
-            // for announcements. Restart only the short timer, which gives the new members a few seconds to announce
-            // their applications.
+            // We have just found other cluster members, which need time to announce their applications. Allow only a
+            // few seconds, because the process that we are replacing will not wait long.
             servingSinceNanos = nanoTime.getAsLong();
         }
         joined = true;
@@ -154,9 +152,8 @@ public final class Readiness implements MembershipEvents, Feature {
     }
 
     /**
-     * If this load balancer knows no other member and no announced application, returns the likely reason. Returns
-     * empty otherwise, and also during startup and shutdown. Isolation delays readiness only for a limited time, so a
-     * ready load balancer can be isolated too.
+     * If this load balancer has found neither other members nor applications, returns the likely reason. This can
+     * happen even while it reports ready. Always returns empty during startup and shutdown.
      */
     Optional<ClusterProblem> whyIsolated() {
         return started && !draining ? isolation.get() : Optional.empty();
@@ -171,9 +168,8 @@ public final class Readiness implements MembershipEvents, Feature {
             return List.of("starting");
         }
         if (inNoCluster.getAsBoolean()) {
-            // Backends get a limited time to announce their applications, which should count from when we join the
-            // cluster. Keep restarting that timer until then. viewChanged() also restarts it, but runs slightly after
-            // the join, so the timer could appear expired in between.
+            // Restart the timeout for backends to announce their applications. They cannot reach us until we have
+            // joined the cluster.
             beginToAsk();
             return List.of("not in a cluster yet");
         }
@@ -184,8 +180,7 @@ public final class Readiness implements MembershipEvents, Feature {
         if (isolated.isPresent()) {
             return List.of("no backend has announced an application, and " + isolated.get());
         }
-        // Wait for the backends' announcements only at startup: once true, 'settled' stays true. Otherwise, each
-        // backend that joins later would make the load balancer unready until it had announced its applications.
+        // Wait for announcements only at startup. A backend that joins later must not make the load balancer unready.
         settled = settled || answered.getAsBoolean() || hasAskedLongEnough();
         if (!settled) {
             return List.of("waiting for the backends to announce their applications");

@@ -141,9 +141,8 @@ public final class Routing implements Feature {
     }
 
     /**
-     * Returns true if no backend has announced an endpoint yet, although we expect one to. We always expect one unless
-     * all of the following hold: static backends are configured, the previous run saved an empty list of cluster
-     * backends, and we know of another load balancer.
+     * Returns whether this load balancer still needs to learn its endpoints from the cluster. There is no such need if
+     * all backends are known to be configured statically.
      */
     private boolean needsCluster() {
         boolean onlyStatic = config.hasStaticBackends() && savedBackends.wereNone() && cluster.knowsOthers();
@@ -151,15 +150,13 @@ public final class Routing implements Feature {
     }
 
     private List<String> cannotServe() {
-        // Report "not ready", so that clients go elsewhere, if we cannot reach any backend in the cluster and either of
-        // the following holds: we have no statically configured endpoints to serve, or we have also lost contact with
-        // all other load balancers.
+        // Report "not ready" if we seem to be cut off from the backends, so that clients use another load balancer.
         if (registry().isCutOff() && (!registry().hasEndpoints() || cluster.hasLostAllOthers())) {
             return List.of("no announced application can be reached");
         }
         Set<String> relayed = cluster.behindBrokenLinks();
-        // When our direct link to a backend is broken, another load balancer relays its cluster messages, but not our
-        // clients' requests. If that is so for every backend, report "not ready", so that clients go elsewhere.
+        // Client requests need a direct connection to a backend. If we can reach the backends only through other
+        // members, report "not ready" to send clients elsewhere.
         if (!relayed.isEmpty() && registry().isOnlyAnnouncedBy(relayed)) {
             return List.of("no backend can be reached directly from this load balancer");
         }

@@ -107,9 +107,9 @@ public final class SeedPublication implements AutoCloseable {
     }
 
     /**
-     * Returns a supplier of the address to publish so that other members can find this load balancer. If {@code
-     * advertise-address} is set, that address is used. Otherwise, each call looks the address up with the configured
-     * resolver. If the resolver is set to {@code auto}, the result is this member's cluster address.
+     * Returns a supplier of the address at which other members can find this load balancer. The {@code
+     * advertise-address} setting takes priority over the configured resolver. The {@code auto} resolver uses this
+     * member's cluster address.
      */
     public static OwnSeed ownSeed(ScrimpConfig config, Supplier<InetSocketAddress> cluster) throws StartException {
         String resolver = config.seedSource().resolver();
@@ -125,8 +125,8 @@ public final class SeedPublication implements AutoCloseable {
                     ? ClusterAddress.search(config)
                             .map(search -> following(first.getAddress(), port, search))
                             .orElse(() -> seed(first.getAddress(), port))
-                    // Publish the address that the cluster is already using, without searching for a newer one. In
-                    // particular, a cluster that has no secret listens on that address only.
+                    // Publish the address that we already use for cluster traffic. Without a cluster secret, we listen
+                    // only on that address.
                     : following(() -> cluster.get().getAddress(), port);
         }
         try {

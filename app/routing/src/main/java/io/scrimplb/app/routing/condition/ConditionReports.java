@@ -93,13 +93,11 @@ public final class ConditionReports {
     }
 
     /**
-     * Tells the load balancers how to handle requests for applications that are being deployed or put to sleep. While
-     * an application is stopped for such a reason, its failing health checks are not reported.
+     * Tells the load balancers which applications are being deployed or put to sleep. Health check failures during a
+     * planned stop are not reported.
      *
-     * @param modes maps each application's name to what the load balancers should do with its requests, such as
-     *     queueing them
-     * @param failedToStart the applications that could not be started again. These failures are real, so the
-     *     applications are reported as not ready
+     * @param modes how to handle requests (for example, by queueing them), keyed by application name
+     * @param failedToStart the applications that failed to restart; these are reported as not ready
      */
     public synchronized void hold(Map<String, HoldMode> modes, Set<String> failedToStart) {
         if (!modes.equals(holds) || !failedToStart.equals(unstarted)) {

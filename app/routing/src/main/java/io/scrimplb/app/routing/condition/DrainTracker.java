@@ -24,9 +24,8 @@ import java.util.function.BooleanSupplier;
  */
 public final class DrainTracker {
     /**
-     * Limits two waits during a backend's shutdown that might otherwise never end. One is for a load balancer that does
-     * not answer the drain request. The other is for an application that keeps receiving requests because it has no
-     * other endpoint.
+     * Shutdown waits only five seconds for a drain that may never finish. For example, a load balancer may not answer,
+     * or may have no other backend for the traffic.
      */
     private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
@@ -34,11 +33,8 @@ public final class DrainTracker {
     private final Map<String, DrainProgress> answers = new HashMap<>();
 
     /**
-     * Tracks drain responses that are out of date. A response lists the load balancers that have dropped out of the
-     * cluster but may still be sending requests, so it must be renewed whenever another one drops out.
-     *
-     * <p>Each key is the ID of a load balancer that must respond again. The value names the load balancers that dropped
-     * out after its last response.
+     * A load balancer that drops out of the cluster may keep sending us requests, which makes earlier drain reports
+     * unreliable. The keys are the IDs of those reports' senders. The values name the load balancers that dropped out.
      */
     private final Map<String, List<String>> departed = new HashMap<>();
 
@@ -137,14 +133,12 @@ public final class DrainTracker {
     }
 
     /**
-     * Waits for in-flight requests to finish before this backend leaves the cluster. Returns immediately if there is no
-     * load balancer.
+     * Waits up to {@code limit} for requests to finish before this backend leaves the cluster.
      *
-     * <p>An application that has no other backend keeps receiving requests, so it may never become idle. If load
-     * balancers connect to it directly, this method waits only a few seconds for it, since its requests can finish
-     * without this process. Tunnelled requests would be aborted, so for them it waits up to {@code limit}.
+     * <p>An application with no other backend keeps getting new requests, so we stop waiting for it after five seconds.
      *
-     * @param tunnelled whether requests arrive through this process's tunnels
+     * @param tunnelled whether requests arrive through this process's tunnels. Leaving aborts such requests, so the
+     *     five-second cutoff does not apply
      * @return the final status, including any unfinished requests
      */
     public synchronized DrainStatus awaitLeave(Duration limit, BooleanSupplier tunnelled) throws InterruptedException {

@@ -37,8 +37,8 @@ public final class HostLoadMeter {
 
     private static final int IO_WAIT = 4;
     /**
-     * The total CPU time is the sum of this many leading fields in {@code /proc/stat}. The remaining fields give the
-     * time spent running virtual machines, which the earlier fields already include.
+     * The first eight fields in {@code /proc/stat} add up to the total CPU time. The later fields (guest time) are
+     * already included in those eight.
      */
     private static final int FIELDS = 8;
 

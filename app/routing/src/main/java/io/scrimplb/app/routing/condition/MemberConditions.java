@@ -39,14 +39,14 @@ public final class MemberConditions implements MembershipEvents, Feature {
     private static final Duration PAUSE = Duration.ofMillis(100);
 
     /**
-     * When a backend asks to be drained, we poll its in-flight request count at most this many times. A backend that is
-     * still waiting asks again before the polls run out.
+     * The maximum number of times that we check whether a draining backend's requests have finished. This covers about
+     * two seconds, after which the backend must repeat its drain request.
      */
     private static final int LOOKS = 20;
 
     /**
-     * When a backend leaves the cluster, requests may still be queued for its paused or sleeping applications. We wait
-     * this long before letting those requests proceed, so that dead endpoints can be detected and avoided.
+     * When a backend leaves the cluster, its queued requests are held for three more seconds. This gives us time to
+     * find out whether its endpoints are still alive.
      */
     private static final Duration HOLD_AFTER_LEAVE = Duration.ofSeconds(3);
 
@@ -233,12 +233,12 @@ public final class MemberConditions implements MembershipEvents, Feature {
     }
 
     /**
-     * Tells a backend how many requests to it are still in flight, unless the result is the same as last time. Repeats
-     * while requests remain or a deploy is in progress.
+     * Keeps a draining backend informed of the number of requests in flight. Repeats while requests remain or a deploy
+     * is in progress.
      *
-     * @param turn the number of this series of polls, which stops when a newer series starts for the same backend
+     * @param turn a generation number, used to stop outdated polling loops
      * @param left the maximum number of polls remaining, including this one
-     * @param last the previous result, or null
+     * @param last the previous result, or null. Only changes are sent
      */
     private void poll(
             String id, String handle, DrainRequest request, int turn, int left, @Nullable DrainProgress last) {

@@ -19,10 +19,10 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * Helps a load balancer answer a backend that asks it to drain or pause applications. Converts the backend's request
- * into the proxy's types, and the proxy's traffic counts into the reply. Thread-safe.
+ * Translates a backend's drain or pause request for the proxy, and builds the reply from the proxy's traffic counts.
+ * Thread-safe.
  *
- * @param versions given an upstream's name, returns the rollout state of each of its versions
+ * @param versions looks up each version's rollout state by upstream name
  */
 record UsageAnswers(MemberReports endpoints, Function<String, Map<String, VersionState>> versions) {
     static Map<String, Hold> holds(DrainRequest request) {
@@ -40,8 +40,8 @@ record UsageAnswers(MemberReports endpoints, Function<String, Map<String, Versio
     }
 
     /**
-     * Returns whether the backend should get traffic reports more often than usual. That is the case while it pauses an
-     * application or switches to new endpoints, because it needs the reports in order to proceed.
+     * Returns whether the backend needs frequent traffic reports. Pausing an application or switching endpoints cannot
+     * proceed without these reports.
      */
     static boolean isUrgent(DrainRequest request) {
         return request.holds().containsValue(HoldMode.PAUSE) || request.holds().containsValue(HoldMode.SWITCH);

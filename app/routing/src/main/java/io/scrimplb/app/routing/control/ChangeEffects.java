@@ -69,9 +69,8 @@ public final class ChangeEffects {
     }
 
     /**
-     * Checks a changed configuration against the existing TCP, TLS and UDP applications, and returns errors for
-     * settings that their protocols do not support, such as an HTTP filter. Accepting such a setting would make the
-     * proxy either stop serving the application or skip a filter meant to protect it.
+     * Returns errors for settings that do not fit an application's protocol, such as an HTTP filter on a TCP
+     * application. Such a setting could take the application offline or leave it unprotected.
      */
     public static List<String> misfits(SharedConfig changed, RegistryStatus known) {
         Stream<String> ofUdp = known.applications().stream()
@@ -292,8 +291,8 @@ public final class ChangeEffects {
         List<FilterSpec> filters = filters(after, application, own(application));
         List<FilterSpec> oldFilters = filters(before, application, own(application));
         if (!filters.equals(oldFilters)) {
-            // Warn if an application that currently has no routes would lose an access restriction, such as a password.
-            // DocumentPreview gives the same warning for applications that do have routes.
+            // Warn if an application loses its protection, such as a password. Only applications without active routes
+            // are checked here; DocumentPreview checks the others.
             if (!application.isEmpty()
                     && known.applications().stream()
                             .noneMatch(one -> one.name().equals(application)

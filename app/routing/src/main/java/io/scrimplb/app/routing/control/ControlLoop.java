@@ -146,9 +146,8 @@ public final class ControlLoop implements MembershipEvents, RegistryAccess, Auto
         registry.staticApplications(staticApplications);
         registry.restore(savedBackends);
         registry.restoreLeased(leased);
-        // Register the applications that this load balancer hosts itself before configuring the proxy for the first
-        // time. Paths with access filters are blocked while their application is missing, so the first clients would
-        // otherwise be turned away.
+        // Register this machine's applications before the proxy starts serving. Otherwise, the first requests to a
+        // protected application get a 503, as if the application were down.
         var unused = ownAtStart.test(registry);
         // Load the certificates before configuring the proxy, or the first clients would get a self-signed certificate.
         registry.material(material);
@@ -175,16 +174,15 @@ public final class ControlLoop implements MembershipEvents, RegistryAccess, Auto
         long now = clock.millis();
         Announcement received = announcement.receivedAt(now, now);
         if (started.get()) {
-            // Queue our own announcement together with those of the backends, so that it cannot overtake them.
-            // Otherwise, an application that moves from this load balancer to a backend could be removed here before it
-            // is added there.
+            // Queue our announcement behind those already received from backends. When an application moves from here
+            // to a backend, we must add the new endpoint before removing ours.
             mailbox.post(new Mailbox.RegistryEvent(known -> known.self(self, ports)));
             mailbox.announced(self, received, Registry.OWN);
         } else {
             Predicate<Registry> own = known -> known.self(self, ports) | known.announced(self, received, Registry.OWN);
             ownAtStart = own;
-            // start() applies ownAtStart, but it may be running concurrently and may already have read the field. Post
-            // the announcement as an event too, which still takes effect before any client is accepted.
+            // start() may be running on another thread and miss the assignment above. Queue the announcement too, so
+            // that it is still applied before we accept clients.
             mailbox.post(new Mailbox.RegistryEvent(own));
         }
     }
@@ -259,9 +257,8 @@ public final class ControlLoop implements MembershipEvents, RegistryAccess, Auto
     }
 
     /**
-     * Applies the current spec to the proxy again. An extension must call this when its settings, such as logins, have
-     * changed. Those settings are added only while a spec is being applied, and an unchanged spec is normally not
-     * reapplied.
+     * Reapplies the current spec even though it is unchanged. Extensions must call this to activate changes to their
+     * own settings, such as logins.
      */
     public void applyAgain() {
         mailbox.post(new Mailbox.RegistryEvent(known -> {

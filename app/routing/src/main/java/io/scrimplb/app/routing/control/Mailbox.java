@@ -60,9 +60,8 @@ final class Mailbox {
 
     void view(ClusterView view) {
         synchronized (lock) {
-            // A member's new announcement normally takes the queue position of its previous one. An announcement that
-            // arrives after this view change must not jump ahead of it, so mark the queued ones as no longer
-            // replaceable in place.
+            // Later announcements must be processed after this membership change. Mark the queued announcements, so
+            // that a later one cannot jump the queue by overwriting one of them.
             announcements.values().forEach(event -> event.overtaken = true);
             post(new ViewEvent(view));
         }

@@ -1,11 +1,10 @@
 package io.scrimplb.app.routing.control;
 
 /**
- * Limits how often the proxy's configuration is replaced ("swapped"). All times are {@link System#nanoTime} values.
+ * Limits how often the proxy's configuration is replaced. All times are {@link System#nanoTime} values.
  *
- * <p>The first change after an idle period is applied immediately. Changes that follow within a minimum interval are
- * applied together when that interval ends. They are delayed further if processing them takes more than a fifth of the
- * control thread's time on average.
+ * <p>An isolated change is applied immediately. Rapid changes are batched, aiming to use at most 20% of the control
+ * thread's time.
  */
 final class SwapThrottle {
     /**
@@ -68,10 +67,7 @@ final class SwapThrottle {
         return Math.min(CREDIT_NANOS, creditNanos + (now - creditAt) / SHARE);
     }
 
-    /**
-     * Returns how many nanoseconds the control thread must wait before it processes more changes from cluster members,
-     * in order to get back within its CPU budget. Returns 0 if it is within the budget.
-     */
+    /** Returns how many nanoseconds the control thread must pause to stay within its CPU budget, or 0 for no pause. */
     long pauseLeft(long now) {
         return Math.max(0, -credit(now) * SHARE);
     }

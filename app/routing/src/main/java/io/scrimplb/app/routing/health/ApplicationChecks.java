@@ -68,10 +68,10 @@ public final class ApplicationChecks implements AutoCloseable {
     }
 
     /**
-     * Sets the applications to check. Failures of a check are ignored until it has passed once, so an address that this
-     * host cannot reach does not make an application unhealthy.
+     * Sets the applications to check. Failed checks are ignored until an application has passed once. Before that, the
+     * application might be healthy and merely unreachable from this host.
      *
-     * @param applications maps each application to the address at which it receives requests
+     * @param applications the applications and the addresses at which they receive requests
      */
     public synchronized void follow(Map<Application, InetSocketAddress> applications) {
         followed = applications;
@@ -106,11 +106,11 @@ public final class ApplicationChecks implements AutoCloseable {
     }
 
     /**
-     * Runs a single readiness check. An HTTP application must answer a request, not just accept a connection. If its
-     * health check has a path, that check is used. Otherwise, the path of its first route is requested.
+     * Checks once whether an application is ready. An HTTP application must answer a request for its health check path,
+     * or by default for its first route.
      *
-     * @param strict true to fail on any 5xx status, false to fail only on 502 to 504. Ignored if the application's own
-     *     health check is used
+     * @param strict true to fail on any 5xx status, false to fail only on 502 to 504. Ignored if a health check path is
+     *     configured
      * @return a future that never completes exceptionally
      */
     public synchronized CompletableFuture<CheckResult> checkOnce(
@@ -135,8 +135,9 @@ public final class ApplicationChecks implements AutoCloseable {
     }
 
     /**
-     * Returns the path to check if none is configured. This is the application's first public path, rewritten as the
-     * load balancer would rewrite it, because the check goes directly to the application.
+     * Returns the default path for a health check, taken from the application's first route. The check goes straight to
+     * the application. If the load balancer rewrites {@code /blog} to {@code /app}, we must therefore request {@code
+     * /app}.
      */
     private static String firstPath(Application application, UpstreamSpec upstream) {
         String first = application.paths().get(0);

@@ -19,29 +19,23 @@ public final class CheckShard {
     private static final long FNV_PRIME = 0x100000001b3L;
 
     private final long self;
-    /**
-     * The hashed IDs of the load balancers with which we divide the health checks. If this load balancer runs an active
-     * orchestrator, these are the others that run one too. Otherwise they are all other load balancers.
-     */
+    /** The hashed IDs of the load balancers with which we divide up the health checks. */
     private final long[] peers;
     /**
-     * The hashed IDs of the load balancers that run no orchestrator and are not in {@code peers}. When an orchestrator
-     * fails, only other orchestrators notice, so its health checks are never reassigned to these load balancers.
+     * The hashed IDs of the load balancers that run no orchestrator. We list them separately because they do not take
+     * over a failed orchestrator's health checks. Empty unless we run an active orchestrator ourselves.
      */
     private final long[] outsiders;
     /** The hashed IDs of orchestrators that have stopped sending heartbeats but are still cluster members. */
     private final long[] silent;
 
     /**
-     * Determines this load balancer's share of the health checks.
-     *
-     * <p>Some load balancers also run an orchestrator. When one of those stops sending heartbeats, only the other
-     * orchestrators notice, so they divide its share among themselves. Nobody gives up an endpoint as a result, so none
-     * goes unchecked while the load balancers disagree about who is alive.
+     * Determines which endpoints this load balancer must check. Some load balancers also run an orchestrator for
+     * autoscaling. If one of those fails, the other orchestrators take on its checks in addition to their own.
      *
      * @param others IDs of the other load balancers
      * @param orchestrators IDs of the load balancers known to run an orchestrator
-     * @param workers IDs of the orchestrators that receive work from the master; empty if there is no master
+     * @param workers IDs of the orchestrators that the elected master considers active; empty if there is no master
      */
     CheckShard(String self, List<String> others, Set<String> orchestrators, Set<String> workers) {
         Predicate<String> peer = id -> !workers.contains(self) || workers.contains(id);

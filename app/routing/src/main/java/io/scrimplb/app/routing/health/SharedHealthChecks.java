@@ -57,11 +57,11 @@ public final class SharedHealthChecks implements Feature {
     }
 
     /**
-     * Updates the lists of orchestrators and redistributes the health checks accordingly. An orchestrator gets a share
-     * of the checks only while it is active; being a cluster member is not enough.
+     * Redistributes the health checks after the orchestrators change. The active orchestrators also cover the endpoints
+     * of the inactive ones.
      *
-     * @param allOrchestrators IDs of all load balancers that run an orchestrator, active or not
-     * @param withShare IDs of the active orchestrators, including their master; empty if there is no master
+     * @param allOrchestrators IDs of all load balancers that run an orchestrator
+     * @param withShare IDs of the active orchestrators, including the master; empty if there is no master
      */
     public synchronized void follow(Set<String> allOrchestrators, Set<String> withShare) {
         if (!allOrchestrators.equals(orchestrators) || !withShare.equals(workers)) {

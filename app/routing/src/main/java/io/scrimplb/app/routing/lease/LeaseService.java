@@ -57,8 +57,8 @@ public final class LeaseService implements Feature {
      */
     private static final Duration CHECK = Duration.ofSeconds(3);
     /**
-     * How long a request to renew a lease waits for the endpoint's health check. Many servers may renew with the same
-     * API token, and a long wait for one unresponsive server would hold up the others' requests.
+     * How long an API call that renews a lease waits for the endpoint's health check. A longer wait could hold up other
+     * calls made with the same API token.
      */
     private static final Duration CHECK_AGAIN = Duration.ofMillis(500);
 
@@ -278,8 +278,8 @@ public final class LeaseService implements Feature {
             }
             List<LeaseEntry> tombstones = new ArrayList<>();
             ids.forEach(id -> tombstones.add(table.end(id, worker.nanoTime())));
-            // Even if no lease was found, an earlier request may have just ended it, and its routes may still be
-            // active. Queue a no-op and wait for it, so that we reply only after such a removal has taken effect.
+            // Reply only once the routes are really gone. Wait even if we found no lease, because an earlier request
+            // may still be removing its routes.
             CompletableFuture<?> removed = control.change(registry -> false);
             for (String id : ids) {
                 removed = CompletableFuture.allOf(removed, applied.get(id));

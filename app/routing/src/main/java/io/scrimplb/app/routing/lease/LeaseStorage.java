@@ -15,19 +15,18 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Saves a {@link LeaseTable} to disk, and ends its leases when they expire. Used only on the lease worker thread.
+ * Saves a {@link LeaseTable} to disk, and ends expired leases. Used only on the lease worker thread.
  *
- * <p>While the process runs, each lease is saved as if it had just been renewed. After a crash it thus restarts with
- * its full duration, so renewals need not be written immediately. A clean shutdown saves the time that actually
- * remains.
+ * <p>After a crash, each lease restarts with its full duration, so renewals need not be saved immediately. A clean
+ * shutdown saves the exact remaining time.
  */
 final class LeaseStorage implements TableStorage<LeaseEntry> {
     /** How long to collect changes before writing them. Writes are batched because each one saves all leases. */
     private static final Duration BATCH = Duration.ofMillis(50);
 
     /**
-     * How soon the lease file is rewritten after a lease is renewed. An old file is ignored at startup, so its
-     * timestamp must be kept fresh even if the leases in it stay the same.
+     * How often to rewrite the lease file while leases are being renewed. Without these writes, the file looks stale
+     * and is ignored after a restart.
      */
     private static final Duration REFRESH = Duration.ofSeconds(15);
 
@@ -152,10 +151,10 @@ final class LeaseStorage implements TableStorage<LeaseEntry> {
     }
 
     /**
-     * Saves the leases to disk.
+     * Saves the leases to disk. Each lease is saved with its full duration, so that it does not expire too early after
+     * a crash.
      *
-     * @param last true for the final write at shutdown, which saves each lease's remaining time. Earlier writes save
-     *     its full duration, so that a crash cannot shorten a lease that was renewed after the write
+     * @param last true at shutdown, to save the exact remaining times instead
      */
     void write(boolean last) {
         long now = worker.nanoTime();

@@ -45,8 +45,8 @@ final class LeaseTable {
      */
     static final int MAX_CHARS = 2_700_000;
     /**
-     * We allow one character of encoded leases for this many bytes of the heap budget for applications. A character
-     * really costs about 4 bytes, so leases can take up to an eighth of that budget.
+     * Limits leases to about an eighth of the heap that is set aside for applications. A character of lease data takes
+     * about 4 bytes, so we allow one character per 32 bytes.
      */
     private static final int HEAP_BYTES_PER_CHAR = 32;
     /** Maximum number of tombstones. The oldest are evicted first. */
@@ -227,9 +227,8 @@ final class LeaseTable {
         if (known == null ? leases.size() < 2 * MAX_LEASES : other.version() > known.version()) {
             put(other);
         } else if (known != null && other.version() == known.version() && other.endNanos() - known.endNanos() < 0) {
-            // We already have this version of the lease, but with a later expiry time. Peers send the time remaining,
-            // so any network delay pushes the computed expiry back. The earlier time is therefore the more accurate
-            // one.
+            // Keep the earlier of the two expiry times. It is more accurate, because network delay only ever makes a
+            // lease appear to end later.
             leases.put(
                     other.id(),
                     new Lease(known.endpoint(), known.length(), known.version(), known.by(), other.endNanos()));
@@ -293,8 +292,7 @@ final class LeaseTable {
         chars.remove(id);
         Lease over = leases.remove(id);
         if (over != null) {
-            // Report whether the lease was ended on request or simply expired. Only ending it on request increases its
-            // version.
+            // Report whether the lease was cancelled or simply expired. Only cancelling increases the version number.
             changes.ended(id, tombstone.version() > over.version());
         }
         unsaved = true;

@@ -51,9 +51,8 @@ final class Gate {
     private static final int MAX_STRANGERS = 64;
 
     /**
-     * A connection from an unknown source is checked repeatedly, in case it comes from a load balancer that has just
-     * joined. The delay between checks doubles from 1 ms up to this value. If the last check fails too, after about
-     * four seconds in total, the connection is closed.
+     * The longest delay between checks of whether an unknown client is one of our load balancers. We retry for about
+     * four seconds in total, because the client may have only just joined the cluster.
      */
     private static final long LAST_PAUSE_MILLIS = 2_048;
 

@@ -63,11 +63,10 @@ public final class LoadBalancerAddresses {
     }
 
     /**
-     * Returns whether a connection comes from a load balancer and may be accepted.
+     * Returns whether to accept a connection as coming from a load balancer.
      *
-     * <p>If this backend has tunnels, load balancers have no need to connect to its public addresses, so such
-     * connections are rejected. They could be the work of another member that has announced this backend's address and
-     * port as its own, in order to reach the port through a load balancer.
+     * <p>A backend with tunnels refuses all connections to its public addresses. Otherwise, an attacker could register
+     * such an address as their own application and reach us through a load balancer.
      *
      * @param from the remote address
      * @param to the local address
@@ -81,8 +80,8 @@ public final class LoadBalancerAddresses {
         if (present.contains(from) || absent.containsKey(from)) {
             return true;
         }
-        // A load balancer on this machine may connect from a local address other than the one we know it by. So if
-        // there is one, admit connections that come from 127.0.0.1 or from the destination address itself.
+        // A load balancer on this machine may connect from 127.0.0.1 instead of its advertised address. Accept local
+        // connections if there is such a load balancer.
         boolean fromThisMachine = from.equals(to) || from.getHostAddress().equals("127.0.0.1");
         return fromThisMachine
                 && Stream.concat(present.stream(), absent.keySet().stream())

@@ -10,9 +10,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A TCP port that stands in for a directory or Unix socket, because announcements, routes and tunnels identify
- * endpoints by port number. The port is always bound, so that no other program on this machine can take the number. It
- * also listens if load balancers may connect directly; tunnels need only the number. Thread-safe.
+ * Load balancers identify an endpoint by its port, but a directory or Unix socket has none. This class reserves a TCP
+ * port for such an endpoint. If all traffic arrives through a tunnel, nothing listens on the port. Thread-safe.
  */
 final class LocalPort {
     private static final String LOOPBACK = "127.0.0.1";
@@ -48,9 +47,8 @@ final class LocalPort {
     }
 
     /**
-     * Starts or stops listening, without closing established connections. The port should not listen while the
-     * application is stopped: a refused connection tells a load balancer that its request was not processed and can
-     * safely be sent elsewhere.
+     * Starts or stops listening, without closing established connections. Stop listening while the application is down,
+     * so that load balancers can safely retry elsewhere.
      *
      * @param failed called if an error prevents the port from accepting connections
      */
@@ -69,9 +67,8 @@ final class LocalPort {
     private ServerSocketChannel listen() throws IOException {
         ServerSocketChannel socket = ServerSocketChannel.open();
         try {
-            // The "reservation" socket is already bound to this port, so the listener can bind to it only if both have
-            // SO_REUSEADDR. Turn the option off again afterwards, or any other process could bind the port in the same
-            // way while we are not listening.
+            // Enable SO_REUSEADDR just long enough for our listener to bind to the reserved port. Leaving it on could
+            // let another process steal the port.
             reservation.setReuseAddress(true);
             try {
                 return socket.setOption(StandardSocketOptions.SO_REUSEADDR, true)

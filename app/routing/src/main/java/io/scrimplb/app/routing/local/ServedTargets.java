@@ -52,8 +52,8 @@ final class ServedTargets implements LocalEndpoint.Finder {
     private static final Duration STOPPED_INTERVAL = Duration.ofMillis(100);
 
     /**
-     * Paths are normally checked one after another, so that a single thread is enough. If a check takes longer than
-     * this, for example on a slow disk, it is left running and the next check starts on another thread.
+     * Paths are checked one at a time to save threads. If a check takes over 50 ms, the next starts anyway, so that one
+     * slow disk cannot delay the rest.
      */
     private static final long CHECK_WAIT_MILLIS = 50;
 
@@ -90,9 +90,10 @@ final class ServedTargets implements LocalEndpoint.Finder {
     }
 
     /**
-     * Serves the given directories and sockets, and returns the port number of each. An application gets a new port
-     * whenever its directory or socket changes. If the port stayed the same, a load balancer that has not yet learned
-     * of the change would serve the new content under the old access filters.
+     * Serves each directory or Unix socket on its own port, and returns the ports.
+     *
+     * <p>A site that moves to another directory or socket gets a new port. This keeps a load balancer that has missed
+     * the update from serving the new content under the old access rules.
      */
     Map<Served, Integer> serve(Set<Served> targets) {
         Map<Served, Integer> numbers = new HashMap<>();

@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
 /** Determines which applications are down or degraded, and why. Not thread-safe. */
 final class ApplicationProblems {
     /**
-     * If a machine stays disconnected, the registry eventually drops its applications. They are still reported as down
-     * for this long afterwards, or until the machine rejoins.
+     * When a machine stays disconnected, its applications are eventually removed. We keep reporting them as down for
+     * one more day.
      */
     static final Duration MISSED_FOR = Duration.ofDays(1);
 
@@ -34,9 +34,8 @@ final class ApplicationProblems {
     private static final int MAX_NAMED = 3;
 
     /**
-     * The margin for telling expiry from deliberate removal. The registry drops an application when it has had no
-     * endpoints for a set time. If the application disappears earlier than that by more than this margin, we assume
-     * that someone removed it.
+     * An application that is down can disappear because it times out or because a user removes it. We assume a user did
+     * so if the timeout was still more than 30 seconds away.
      */
     private static final Duration NEAR = Duration.ofSeconds(30);
 
@@ -52,8 +51,7 @@ final class ApplicationProblems {
      * An application that has lost all its endpoints.
      *
      * @param machine the machine that last ran the application, or empty if unknown
-     * @param invited whether the machine joined by invitation. Such a machine stays in {@code Machines} even while
-     *     disconnected, until its access is revoked. The outage is no longer reported after that
+     * @param invited whether the machine joined by invitation. If so, revoking its access clears the outage report
      */
     private record Lost(String machine, String tenant, Instant forgottenAt, boolean invited) {}
 
@@ -68,13 +66,11 @@ final class ApplicationProblems {
     private final Map<String, List<Problem>> explanations = new HashMap<>();
 
     /**
-     * Records a problem that may explain why an application has no endpoint, such as an invalid container label. The
-     * problem is ignored if the application last ran on a different machine, or if enough causes have been recorded
-     * already. Call this before {@link #of}.
+     * Offers a possible cause of an application's outage, such as an invalid container label. Call this before {@link
+     * #of}.
      *
      * @param machine the machine that has the problem
-     * @return true if the problem was recorded. It then appears in the report of the outage, so the caller need not
-     *     list it separately
+     * @return true if the outage report will include the problem, so the caller need not list it
      */
     boolean explain(String application, String machine, Problem problem) {
         Lost known = lost.get(application);
@@ -227,12 +223,11 @@ final class ApplicationProblems {
     }
 
     /**
-     * Reports the applications that have expired from the registry because their machine stayed disconnected. Their
-     * outage would otherwise vanish from the problem list. Call this after calling {@link #of} for every application
-     * that is still registered.
+     * Reports the applications that have been down so long that they are no longer registered. Call {@link #of} for
+     * every registered application first.
      *
      * @param all the registered applications
-     * @param forgotten receives a tenant name and a problem for each expired application
+     * @param forgotten called with the tenant name and the problem for each application reported
      */
     void finish(List<ApplicationStatus> all, Machines machines, Instant now, BiConsumer<String, Problem> forgotten) {
         explanations.clear();

@@ -36,9 +36,8 @@ final class EndpointFindings {
     private static final Pattern PATH = Pattern.compile("(unix:)?/[\\w./-]{0,100}");
 
     /**
-     * How long to keep showing an endpoint as failing after its backend has left or become unreachable. The backend's
-     * failure reports stop at that point, but this does not mean that the endpoint has recovered. Nor would a real
-     * recovery be reported, hence the time limit.
+     * How long to keep showing an endpoint's last failure after losing contact with its backend. The lack of further
+     * reports does not mean that the endpoint has recovered.
      */
     private static final Duration FAILURE_RETENTION = Duration.ofSeconds(30);
 
@@ -128,8 +127,8 @@ final class EndpointFindings {
         if (status.isUdp() && away && endpoint.isInTunnel()) {
             silent = RoutingProblem.ENDPOINT_TUNNEL_GONE.about(application, named.label());
         }
-        // The application listens on the wrong address. If its machine is also behind a NAT, fixing that would not make
-        // it reachable, so report the NAT as the cause instead.
+        // The application may both listen on the wrong address and be behind NAT. Report the NAT in that case, because
+        // changing the listen address is not enough.
         if (member != null && silent != null && silent.is(RoutingProblem.WRONG_LISTEN_ADDRESS)) {
             silent = reported.nat(member).orElse(silent);
         }
@@ -196,21 +195,19 @@ final class EndpointFindings {
 
     /** Returns the problems of a member that are not already shown with an application. */
     List<MemberProblems.Entry> rest(MemberStatus member) {
-        // Skip problems that concern a particular endpoint. If the load balancer accepted that endpoint, they are
-        // already shown next to it. If not, the endpoint is unused and its problems do not matter.
+        // Skip endpoint problems. They are either shown with the endpoint already, or irrelevant because the endpoint
+        // was rejected.
         return reported.of(member).problems().stream()
                 .filter(entry -> entry.endpoint().isEmpty() && !placed.contains(Map.entry(member.handle(), entry)))
                 .toList();
     }
 
     /**
-     * If a problem concerns an application's definition file, returns a copy that concerns the application itself. The
-     * application would otherwise be shown as having no problems.
+     * Attaches a configuration file error to the affected application, so that the application does not look healthy.
+     * We trust such a report only from an operator's machine that runs the application. Other problems are returned
+     * unchanged.
      *
-     * <p>This applies only if the reporting member runs that application and has operator rights. In all other cases,
-     * the problem is returned unchanged.
-     *
-     * @param said the subject that the member reported for the problem
+     * @param said the subject named in the member's report
      */
     Problem placeFile(MemberStatus member, Subject said, Problem problem) {
         Claims claims = member.claims();

@@ -46,8 +46,8 @@ public final class ProblemMonitor {
     static final int MAX_OF_TENANT = 50;
 
     /**
-     * Maximum number of names to remember for machines that belong to the operator. They are remembered so that a
-     * tenant's machine with the same name cannot hide the fact that one of them is missing.
+     * The maximum number of machine names that we remember as the operator's. This keeps a tenant from hiding an outage
+     * of the operator's "web1" by naming its own machine "web1".
      */
     private static final int MAX_HOSTS = 1_000;
 
@@ -200,8 +200,8 @@ public final class ProblemMonitor {
     }
 
     /**
-     * Maps internal identifiers, namely member handles and synthetic tunnel addresses, to names that users recognize.
-     * Addresses that the {@code labels} function already translates are left out.
+     * Maps internal member names and tunnel addresses to names that users recognize. Skips addresses already covered by
+     * {@code labels}.
      */
     private Map<String, String> displayNames(State state) {
         Map<String, String> names = new HashMap<>();
@@ -231,9 +231,8 @@ public final class ProblemMonitor {
     }
 
     /**
-     * If the problem reports paths that are blocked because their application has disappeared, adds a note that the
-     * container engine on {@code machine} is down. Without the note, the operator might follow the problem's hint and
-     * remove an application that would return once the engine recovers.
+     * While Docker is down, its applications appear to be gone and their protected paths are blocked. Adds this
+     * explanation to the warning, so that the operator does not remove an application that will come back.
      */
     private static Problem blamingEngine(Problem problem, String machine) {
         return problem.state().equals(Problem.CLOSED)
@@ -243,9 +242,8 @@ public final class ProblemMonitor {
     }
 
     /**
-     * Returns whether a problem reported by a machine should be left out of the top-level problem list. If the problem
-     * explains why an application has no endpoints, it is shown as the cause of that outage instead. Reports of stopped
-     * containers are left out too.
+     * Returns whether to omit a machine's problem from the top-level list. For example, the reason for an application's
+     * outage is shown under that outage instead.
      */
     private boolean isOnlyACause(Problem problem, String machine, Map<String, List<Judged>> endpoints) {
         String application = problem.argument(Problem.APPLICATION);
@@ -309,9 +307,8 @@ public final class ProblemMonitor {
                         .filter(entry -> !here || !isAmong(entry, state.listed()))
                         .map(entry -> reported.toProblem(member, entry))
                         .forEach(problem -> {
-                            // isOnlyACause() may record the problem as the cause of an application's outage. For a
-                            // tenant, pass no applications, so that a tenant cannot plant an explanation on one of the
-                            // operator's applications.
+                            // Never show a tenant's report as the cause of an outage, because the tenant could be
+                            // lying. Passing an empty map keeps the report from being linked to any endpoint.
                             if (!isOnlyACause(
                                     problem, member.host(), ReportedProblems.isTenant(member) ? Map.of() : endpoints)) {
                                 to.add(

@@ -200,9 +200,8 @@ public final class ReportedProblems implements MembershipEvents {
     }
 
     /**
-     * Returns the name to show for a cluster member in problem reports. If the member belongs to the operator, this is
-     * its host name. Otherwise it is the unique name of its process, because a tenant could choose a host name that
-     * impersonates another machine.
+     * Returns a member's name for problem reports, normally the host name. A tenant could fake a host name, so tenants'
+     * members are shown by their unique process name.
      */
     static String name(MemberStatus member) {
         Claims claims = member.claims();
@@ -225,8 +224,8 @@ public final class ReportedProblems implements MembershipEvents {
                     .about(application, label, report)
                     .withReporter(member.handle());
         }
-        // Some kinds of problem declare an application to be in a state such as "down". That is for the load balancer
-        // to judge, so if a member reports one, show it only as the cause of a generic problem.
+        // Only the load balancer may decide an application's state, such as "down". If the backend's report implies a
+        // state, wrap the report in a generic problem.
         return problem.state().isEmpty()
                 ? problem
                 : RoutingProblem.BACKEND_REPORTS_PROBLEM
@@ -261,8 +260,8 @@ public final class ReportedProblems implements MembershipEvents {
         } else if (reported.state().isEmpty() && reported.code().definition().isAboutMachine()) {
             problem = reported;
         } else {
-            // We trust a member's reports only as far as they concern its own machine. This one could be read as a
-            // statement about something else, so wrap it in the neutral summary "<machine> reports a problem".
+            // This report goes beyond the sender's own machine, as in "blog is down". Show it as the sender's claim
+            // rather than as a fact.
             problem = RoutingProblem.BACKEND_REPORTS_PROBLEM
                     .of(reported.object())
                     .withSeverity(reported.severity())

@@ -10,22 +10,19 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Lets an application get its routes back after a restart of its backend or of this load balancer. Not thread-safe.
- *
- * <p>Applications that claim the same route form a queue, and the first one gets the route. This class remembers the
- * position of an application that has disappeared. Another application may use the route meanwhile, but the absent one
- * regains its position when it returns. The startup order therefore does not decide who gets the route.
+ * Remembers an absent application's place in line for its routes, so that restarts do not change who owns a route.
+ * Another application may use the route until the owner returns. Not thread-safe.
  */
 final class AbsentClaims {
     /**
-     * Applications may claim the same port and host for conflicting protocols, in which case only one protocol is
-     * served. This records whether a claim's protocol was the one being served when the claim was saved.
+     * Whether an application was being served or was waiting when it disappeared. An application has to wait while its
+     * protocol conflicts with that of another application.
      */
     enum Standing {
         HOLDER,
         /**
-         * The claim's protocol was being served, but only as a substitute. The port or host belonged to an absent
-         * application that uses a different protocol.
+         * The application was being served temporarily, while an earlier application with a conflicting protocol was
+         * down.
          */
         STAND_IN,
         WAITING
@@ -82,9 +79,8 @@ final class AbsentClaims {
         }
 
         /**
-         * Returns whether this remembered claim must be given up for {@code newcomer}, a conflicting claim. That
-         * requires the same port and an equal or higher rank. A claim restored from disk is kept throughout startup
-         * regardless, to give its application time to be announced.
+         * A stopped application's route stays reserved in case the application returns. Returns whether {@code
+         * newcomer} may take the route anyway, which requires at least the same priority.
          */
         boolean yieldsTo(RouteClaim newcomer, Uptime now) {
             return (!restored || now.sinceStart().compareTo(STARTUP) >= 0)
@@ -99,8 +95,7 @@ final class AbsentClaims {
     private final Map<String, List<Entry>> byHost = new HashMap<>();
 
     /**
-     * The number of remembered claims for each protocol and port number. Counts only claims that held the port when
-     * their application disappeared, not those that were waiting for it.
+     * Tells which ports are reserved for stopped applications. Maps a protocol and port to the number of reservations.
      */
     private final Map<Map.Entry<Route.Kind, Integer>, Integer> holders = new HashMap<>();
 
@@ -178,8 +173,8 @@ final class AbsentClaims {
     }
 
     /**
-     * Returns whether an application that is now absent was using the claim's host and port with a different protocol.
-     * If so, the two will conflict when that application returns.
+     * Returns whether {@code claim} conflicts with an application that is temporarily gone. That is the case if the
+     * application used the same host and port for a different protocol.
      */
     boolean holdsAgainst(String host, RouteClaim claim) {
         for (Entry entry : at(host)) {

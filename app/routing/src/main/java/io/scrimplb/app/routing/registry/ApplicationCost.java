@@ -79,8 +79,8 @@ record ApplicationCost(int loops) {
     }
 
     /**
-     * Returns the heap bytes needed for an application that one backend announces. This includes the fixed cost of the
-     * application itself, even if another backend has already announced it.
+     * Estimates the heap bytes needed to register an application, ignoring any savings from sharing data with its other
+     * backends.
      */
     long announced(Application application) {
         return application()

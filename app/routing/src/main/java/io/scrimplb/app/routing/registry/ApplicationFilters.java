@@ -19,14 +19,13 @@ final class ApplicationFilters {
     private ApplicationFilters() {}
 
     /**
-     * Returns the filters to use after an application's last backend has left. The previous filters are kept, and any
-     * protective filters that the operator has configured since are added.
+     * Returns the filters that keep an application protected after its last backend has left.
      *
-     * <p>A {@code respond} filter returns a fixed response. If the backend defined one, its content may now be stale,
-     * so it is changed to return 503. It cannot simply be removed, because its purpose may be to block a path.
+     * <p>The backend's fixed responses ({@code respond}) are replaced with a 503. This way, blocked paths stay blocked
+     * and no outdated content is served.
      *
      * @param last the application's previous filters
-     * @param ofOperator the operator's current filters for the application
+     * @param ofOperator the operator's current filters for the application. The protective ones are added
      */
     static List<FilterSpec> remembered(List<FilterSpec> last, List<FilterSpec> ofOperator) {
         List<FilterSpec> kept = new ArrayList<>(last);
@@ -41,8 +40,8 @@ final class ApplicationFilters {
         Set<String> headers = replacedHeaders(wanted);
         headers.removeAll(replacedHeaders(filters));
         if (!headers.isEmpty()) {
-            // The operator's filters overwrite or remove these headers, so values sent by clients must not get through.
-            // Strip them first, so that values set by the other filters survive.
+            // The operator's filters control these headers, so strip any values sent by clients. Do this before other
+            // filters set their own values.
             filters.add(
                     0,
                     new HeadersSpec(new HeaderEditSpec(Map.of(), Map.of(), List.copyOf(headers)), HeaderEditSpec.NONE));

@@ -14,15 +14,15 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * Assigns application names that cannot collide between tenants. This matters because settings, versions and metrics
- * are keyed by name. All load balancers compute the same names.
+ * Gives each application a name that is unique in the cluster and the same on every load balancer.
  *
- * <p>The operator's applications get plain names, such as {@code blog}. A tenant's application gets a domain or port as
- * a suffix, as in {@code blog@example.com} or {@code db@:5432}, unless it matches an entry in one of the two maps.
+ * <p>Two tenants may both call their application {@code blog}, but must not share settings or metrics. A tenant's
+ * application therefore normally gets a suffix, as in {@code blog@example.com}. The operator's applications get no
+ * suffix.
  *
- * @param owners maps a plain name to the tenant for which the operator has reserved it
- * @param scaled maps the plain name of an autoscaled application to a set of domains. A backend gets that name if its
- *     join token allows exactly those domains
+ * @param owners the names that particular tenants may use without a suffix
+ * @param scaled the domains of each autoscaled application. A backend may use the application's name if its join token
+ *     allows exactly these domains
  */
 public record ApplicationNames(Map<String, ApplicationOwner> owners, Map<String, Set<String>> scaled) {
     /** An instance with no reserved names and no autoscaled applications. */
@@ -37,13 +37,12 @@ public record ApplicationNames(Map<String, ApplicationOwner> owners, Map<String,
     }
 
     /**
-     * Returns the name under which a tenant's application is registered. Tenants may choose the same name, so a suffix
-     * normally says where the application is served, as in {@code shop@example.com}. There is no suffix if the name is
-     * reserved for this tenant or the application is autoscaled.
+     * Returns the unique name of a tenant's application, such as {@code shop@example.com}. Reserved names and
+     * autoscaled applications get no suffix.
      *
      * @param rights the tenant's rights
-     * @param routes those of the application's routes that the tenant is allowed to use
-     * @param defaultPort the port that is omitted from the suffix
+     * @param routes the application's permitted routes
+     * @param defaultPort the port to omit from the suffix
      */
     String ofTenant(Application application, Claims rights, RouteSet routes, int defaultPort) {
         String name = UpstreamSpec.localName(application.name());
@@ -60,8 +59,8 @@ public record ApplicationNames(Map<String, ApplicationOwner> owners, Map<String,
                         defaultPort)
                 : place(routes.hosts(), routes.port(), defaultPort);
         String qualified = name + '@' + place;
-        // A suffix that is too long or is an IPv6 address would make the name invalid, so replace it with a hash:
-        // "name@::hash". No other suffix starts with "::", so this cannot collide with an unhashed name.
+        // Replace an invalid suffix, such as an IPv6 address, with a hash. The "::" prevents collisions with ordinary
+        // names.
         return ApplicationRules.isQualifiedName(qualified)
                 ? qualified
                 : name + "@::" + UUID.nameUUIDFromBytes(place.getBytes(StandardCharsets.UTF_8));
@@ -69,18 +68,13 @@ public record ApplicationNames(Map<String, ApplicationOwner> owners, Map<String,
 
     /**
      * Returns whether a tenant matches an application's {@code owner} setting. For example, {@code "example.com:8443"}
-     * matches a tenant that serves that domain on that port.
-     *
-     * <p>If the setting has no port, a tenant whose token is limited to certain domains may use any port, whereas a
-     * tenant whose token allows every domain must use the default port.
+     * matches the tenant that serves this domain on port 8443.
      */
     private static boolean isOwner(ApplicationOwner owner, Claims rights, RouteSet routes, int defaultPort) {
         boolean atPort = owner.port()
                 .map(port -> port == routes.port())
                 .orElse(routes.port() == defaultPort || !rights.allowsDomain(Claims.ANY_DOMAIN));
-        // An owner setting without a domain, such as ":5432", matches only a tenant whose routes cover all traffic on
-        // that port. Serving some domains there does not identify a tenant, because several tenants can share a port
-        // that way.
+        // An owner without a domain, such as ":5432", matches only a tenant that receives all traffic on that port.
         return atPort && owner.domain().map(routes.hosts()::contains).orElseGet(() -> takesWholePort(routes.hosts()));
     }
 

@@ -87,11 +87,8 @@ final class ApplicationPlanner {
     private final Map<String, EndpointStatus.Origin> origins = new HashMap<>();
 
     /**
-     * Inputs that affect every application, such as the listeners. The previous planner's results can be reused only if
-     * its list equals this one.
-     *
-     * <p>{@code policy} is compared separately, because a change to it may affect only some applications. {@code
-     * origins} needs no comparison, because it holds only machine names, which never change.
+     * The inputs shared by all applications, such as the listeners. If any of them changes, every cached plan must be
+     * recomputed.
      */
     private final List<Object> commonInputs;
 
@@ -254,8 +251,8 @@ final class ApplicationPlanner {
                 .filters()
                 .orElseGet(() -> ApplicationFilters.remembered(
                         application.lastFilters().orElse(settings.filters()), settings.filters()));
-        // A request passes through the filters only once, before it is queued. So disable queuing while the
-        // application's filters are unknown, or the queued requests would later reach it unfiltered.
+        // Do not queue requests until we know the application's filters. A queued request is not filtered again, so it
+        // could skip a login that we learn about later.
         QueueSpec queue = application.lastFilters().isPresent()
                 ? settings.queue()
                 : settings.queue().withoutWaiting();
@@ -263,9 +260,8 @@ final class ApplicationPlanner {
         double scale = weightScale(application.name(), serving);
         for (Offer offer : serving) {
             Branch branch = offer.terms().branch();
-            // A backend may define its own health check, for example because a new release uses a different path. If
-            // the application already has a check, only those of its backends with the highest trust may override it.
-            // This keeps a tenant from replacing the operator's check.
+            // A backend may override the application's health check, for example when a new release moves /health. The
+            // trust check keeps a tenant from overriding the operator's health check.
             Optional<HealthCheckSpec> ownCheck = offer.terms()
                     .settings()
                     .flatMap(own -> health(own.health(), protocol).check())
@@ -289,9 +285,8 @@ final class ApplicationPlanner {
                         suspected.contains(offer.source())
                                 || (branch != null && branch.state() == Branch.State.DOUBTED),
                         leaving.contains(offer.source()),
-                        // A non-HTTP application cannot show a maintenance page, so disable its endpoints during
-                        // maintenance. Do not disable them if the operator has allowed some clients to keep using the
-                        // application.
+                        // A non-HTTP application cannot show a maintenance page. Disable its endpoints instead, unless
+                        // some clients are exempt from the maintenance.
                         !http
                                         && maintenance
                                                 .filter(spec -> spec.allowed().isEmpty())
@@ -315,10 +310,9 @@ final class ApplicationPlanner {
         if (http) {
             maintenance.ifPresent(spec -> filters.add(afterAccessControl(filters), spec));
         } else {
-            // The operator's default filters include HTTP filters, and the proxy refuses to serve a non-HTTP
-            // application that has any. So remove the default filters, except "allow" and "deny", which work for any
-            // protocol. For TLS passthrough, also keep "auth": it is better to refuse the application than to let a
-            // tenant bypass the operator's authentication.
+            // Drop the default HTTP filters, because they cannot work on a non-HTTP application. However, a tenant must
+            // not escape the operator's login by choosing TLS passthrough. In that case we keep "auth", which makes the
+            // proxy reject the application.
             policy.claims().defaults().settings().filters().stream()
                     .filter(common ->
                             !common.judgesConnections() || (protocol.takesWholePort() && AuthSpec.isAuth(common)))
@@ -435,10 +429,8 @@ final class ApplicationPlanner {
     /**
      * Returns the application's connection settings (TLS, PROXY protocol and HSTS).
      *
-     * <p>The HSTS directive {@code includeSubDomains} forces HTTPS on subdomains, which may belong to someone else. If
-     * a backend announces the directive, it is therefore removed unless the backend may claim all subdomains of the
-     * application's hosts. The catch-all host {@code *} never qualifies. Applications in the load balancer's own
-     * configuration always keep the directive.
+     * <p>A backend must not force HTTPS on someone else's subdomains. For example, {@code includeSubDomains} on
+     * example.com is dropped unless the backend may claim {@code *.example.com}.
      *
      * @param decisive the application definition that supplies the settings
      */

@@ -32,9 +32,8 @@ final class ApplicationQuota {
     static final int NAMES_PER_LIMITED_MEMBER = 500;
 
     /**
-     * Maximum number of running applications across all tenants, however large the heap is. The {@link
-     * ApplicationTable} has a fixed capacity: one quarter is for these applications, one quarter for tenants' recently
-     * stopped applications, and half for the applications of the cluster's operator.
+     * Maximum number of running applications across all tenants. The rest of the {@link ApplicationTable} is for
+     * recently stopped applications and for the operator.
      */
     static final int MAX_LIMITED_APPLICATIONS = ApplicationTable.MAX_APPLICATIONS / 4;
 
@@ -53,8 +52,8 @@ final class ApplicationQuota {
      * One member's quota usage.
      *
      * @param rights the rights granted by the member's join token
-     * @param bytes the heap used by the member's endpoints and routes. The fixed overhead of each application is added
-     *     separately, so that it counts only once when several members run the application
+     * @param bytes the heap used by the member's endpoints and routes. Excludes per-application overhead, which members
+     *     can share
      * @param applications the names of the member's applications
      */
     private record Use(Claims rights, long bytes, Set<String> applications) {}
@@ -90,10 +89,7 @@ final class ApplicationQuota {
         return cost;
     }
 
-    /**
-     * Returns how many heap bytes may be used to remember tenants' applications after their backends have left. This is
-     * never more than {@link #MAX_LIMITED_APPLICATIONS} applications with one endpoint each would need.
-     */
+    /** Returns the heap budget, in bytes, for remembering tenants' applications after their backends have left. */
     long limitedLeftovers() {
         return Math.min(limitedBytes, MAX_LIMITED_APPLICATIONS * (cost.application() + cost.endpoint()));
     }
@@ -124,8 +120,8 @@ final class ApplicationQuota {
         Use old = release(source);
         Set<String> paid = applications(rights::equals);
         ToLongFunction<String> itself = name -> paid.contains(name) ? 0 : cost.application();
-        // First set aside the quota that each application used in the member's previous announcement. An application
-        // that has grown can then take only free quota, and cannot push out another.
+        // Reserve each application's previous share of the quota first, so that a growing application cannot push out
+        // the others.
         Map<String, Long> reserved = new HashMap<>();
         int reservedPlaces = 0;
         for (String name : announced) {
@@ -186,9 +182,8 @@ final class ApplicationQuota {
     }
 
     /**
-     * Returns a predicate that tests whether a tenant may add the named application. All tenants together may have
-     * {@link #MAX_LIMITED_APPLICATIONS} applications, and a single tenant half as many. The predicate is stateful: each
-     * name that it accepts counts towards these limits in later calls.
+     * Returns a stateful predicate that accepts a tenant's application names until the quota is used up. All tenants
+     * share a quota of {@link #MAX_LIMITED_APPLICATIONS} applications, and one tenant may use half.
      */
     private Predicate<String> roomInTable(Claims rights) {
         Set<String> all = applications(other -> !other.unlimited());

@@ -73,8 +73,8 @@ public record ApplicationStatus(
 
     private RolloutStatus withStandIns(List<EndpointStatus> judged) {
         RolloutPlan plan = rollout.plan();
-        // Detect a failover, which happens when all endpoints of the active versions are down. A WAITING endpoint gets
-        // no requests, but does not count as down: the proxy may simply have switched versions since our plan was made.
+        // Check whether all active endpoints are down, in which case a standby version takes over. WAITING does not
+        // mean down: a healthy endpoint can keep that mark briefly after its version becomes active.
         boolean stopped = plan.versions().size() > 1
                 && judged.stream()
                         .filter(endpoint -> !plan.split().waits(version(endpoint)))

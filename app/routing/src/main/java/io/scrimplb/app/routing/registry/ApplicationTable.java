@@ -36,11 +36,11 @@ import org.jspecify.annotations.Nullable;
  */
 final class ApplicationTable {
     /**
-     * The maximum number of applications, including stopped applications whose routes are still reserved. Statically
-     * configured applications have a separate limit.
+     * The maximum number of applications, whether running or stopped. Statically configured applications are counted
+     * separately.
      *
-     * <p>When the table is full, the application that stopped longest ago is forgotten to make room for a new one.
-     * However, an operator's application is never forgotten to make room for a tenant's.
+     * <p>At the limit, a new application replaces the one that stopped longest ago. However, a tenant's application
+     * never replaces one of the operator's.
      */
     static final int MAX_APPLICATIONS = 5_000;
 
@@ -154,9 +154,8 @@ final class ApplicationTable {
      * conflict.
      */
     void planVersions(RolloutInput input) {
-        // Choosing the versions and excluding endpoints depend on each other, so plan twice. The first pass chooses the
-        // version whose filters apply to the application. Endpoints with different filters are then excluded, and the
-        // second pass repeats the choice without them.
+        // Choose the versions first, because a new version may bring new filters, such as a login. Then exclude the
+        // endpoints that conflict with those filters. Finally, choose the versions again from the remaining endpoints.
         changeEach(applications, application -> {
             RolloutSnapshot latest = input.of(application.name());
             boolean versioned = latest != RolloutSnapshot.NONE || application.rollout() != RolloutSnapshot.NONE;
@@ -172,9 +171,8 @@ final class ApplicationTable {
     }
 
     /**
-     * Keeps requests for a protected application, such as one with a password, from being served without that
-     * protection during an outage. Finds the unprotected applications and endpoints that would take over its requests
-     * ("rivals"), and bars them from doing so.
+     * Bars unprotected applications and endpoints from taking over a protected application's requests. For example, an
+     * outage must not make a password-protected {@code /admin} public.
      */
     void followRivals(Instant now) {
         claims.moveFilesForward();
@@ -196,9 +194,8 @@ final class ApplicationTable {
      */
     void setRules(ClaimPolicy policy, TokenDomains tokens) {
         validator = new OfferValidator(policy, tokens);
-        // A tenant normally loses a host to another tenant whose token names it more specifically. Do not apply that
-        // rule to paths that are blocked to protect a missing application, or merely issuing such a token would unblock
-        // them.
+        // While a protected application is down, we block its URLs. Ignore who owns each domain here, so that granting
+        // a domain to another tenant does not unblock those URLs.
         closed.setValidator(new OfferValidator(policy, TokenDomains.NONE));
     }
 
@@ -216,9 +213,8 @@ final class ApplicationTable {
     }
 
     /**
-     * Returns whether the named application is blocked because its remaining endpoints lack the access filters, such as
-     * a password, that it used to have. The operator can lift the block with {@code scrimp remove}; see {@link
-     * RegisteredApplication#waitsForRemoval}. Returns false for an unknown name.
+     * Returns whether a filter conflict keeps the application down until the operator runs {@code scrimp remove}. See
+     * {@link RegisteredApplication#waitsForRemoval}. Returns false for an unknown name.
      */
     boolean waitsForRemoval(String name) {
         RegisteredApplication application = applications.get(name);
@@ -309,8 +305,8 @@ final class ApplicationTable {
     }
 
     /**
-     * Returns the backends that have left the cluster but whose endpoints are still needed, because no other backend
-     * has taken over their applications. These endpoints receive requests as long as they are reachable.
+     * Returns the departed backends whose applications have no replacement yet. Their endpoints keep getting requests
+     * while reachable.
      */
     Set<String> neededSources() {
         return neededRetained().map(Offer::source).collect(Collectors.toSet());
@@ -389,11 +385,10 @@ final class ApplicationTable {
     }
 
     /**
-     * Registers all applications again after a policy change that may affect their names. The name of a tenant's
-     * application depends on which hosts it may claim, so {@code blog@example.com} may become {@code blog}. Routes move
-     * to the new names immediately.
+     * Registers all applications again after a policy change that may rename them. For example, {@code
+     * blog@example.com} may become {@code blog}. Routes move to the new names immediately.
      *
-     * @param replaceAll resubmits the announcements of all backends, including departed backends
+     * @param replaceAll resubmits the announcements of all current and departed backends
      */
     void rename(Runnable replaceAll) {
         List<String> served = namesOf(RegisteredApplication::hasOffers);
@@ -409,12 +404,10 @@ final class ApplicationTable {
     }
 
     /**
-     * Updates the applications of one source: a backend, a lease or the configuration.
+     * Updates the applications that come from one source, such as a backend or the configuration file.
      *
-     * @param mayBeGone the applications to withdraw if {@code offers} no longer contains them. Their routes normally
-     *     stay reserved in case they return
-     * @param removed tests whether a withdrawn application was deleted on purpose, in which case its routes are
-     *     released at once
+     * @param mayBeGone the applications to withdraw unless they appear in {@code offers}
+     * @param removed tests whether an application was deleted on purpose, so that its routes need not stay reserved
      */
     void replace(String source, Set<String> mayBeGone, Map<String, Offer> offers, Predicate<String> removed) {
         refusals.remove(source);
@@ -445,8 +438,8 @@ final class ApplicationTable {
     }
 
     /**
-     * Limits the heap used to remember the operator's applications after they have stopped. If the limit is exceeded,
-     * those that stopped longest ago are forgotten. Tenants' applications have a separate limit.
+     * Caps the heap used to remember the operator's stopped applications, forgetting the oldest first. Tenants have a
+     * separate limit.
      */
     private void limitTrustedRemembered() {
         List<RegisteredApplication> latestFirst = leftovers.values().stream()

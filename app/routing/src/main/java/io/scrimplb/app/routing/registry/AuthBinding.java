@@ -80,9 +80,8 @@ final class AuthBinding {
             } else if (!locksOutItsLogin(upstream.name(), filter, auth)) {
                 AuthSpec.Scope scope = scope(upstream.name(), filter, auth);
                 FilterSpec bound = filter.map(same -> auth.in(scope));
-                // On unprotected paths, the proxy normally strips the identity headers that the login service sets, so
-                // that clients cannot forge them. If the service is unknown, so are those headers. In that case,
-                // protect the whole domain.
+                // If the filter names an unknown login service, apply it to the whole domain. We do not know which user
+                // name header to strip, so clients could forge that header on any public path.
                 filters.add(
                         !auth.login().isEmpty() && scope.login().isEmpty() ? AuthSpec.forWholeDomains(bound) : bound);
             }
@@ -91,9 +90,8 @@ final class AuthBinding {
     }
 
     /**
-     * Returns whether an {@code auth} filter would require users to be logged in before they can reach the login page.
-     * This can happen if the application {@code name} is itself the filter's login service, for example because the
-     * filter is configured for all applications.
+     * Returns whether an {@code auth} filter blocks access to its own login page. For example, a filter configured for
+     * all applications also covers the login service.
      */
     private boolean locksOutItsLogin(String name, FilterSpec filter, AuthSpec auth) {
         return !(filter instanceof ConditionalSpec conditional
@@ -123,9 +121,8 @@ final class AuthBinding {
     }
 
     /**
-     * Returns whether a tenant's application is protected by authentication that the operator controls. This is the
-     * case if one of the application's filters refers to a login that the operator defined, or if the operator added an
-     * auth filter to the application.
+     * Returns whether the operator controls who can log in to a tenant's application. The operator may have supplied
+     * either the login service or the auth filter.
      */
     static boolean usesOperatorsLogin(RegistryPolicy policy, String name, List<FilterSpec> filters, Set<String> hosts) {
         List<FilterSpec> withLogin = filters.stream()
@@ -193,9 +190,8 @@ final class AuthBinding {
                 cookies.addAll(login.cookies());
             }
         }
-        // A tenant's application must not see passwords that are meant for someone else. Normally we pick the passwords
-        // to strip by user name. The users of an external (forward) auth service are unknown to us, so if one is in
-        // use, strip every password.
+        // A tenant's application must not see other people's passwords, so we strip the credentials of known users.
+        // Forward auth gives us no list of users, so there we strip everyone's password.
         boolean forwardsPasswords =
                 !tenants.isEmpty() && used.stream().anyMatch(login -> login.kind() instanceof LoginConfig.Forward);
         Set<String> users = forwardsPasswords ? Set.of(AuthGuardSpec.ANY_USER) : foreignUsers(name, tenants);
@@ -230,9 +226,8 @@ final class AuthBinding {
     }
 
     /**
-     * If the policy picks endpoints by hashing the Authorization header, returns one that hashes the client address
-     * instead. The header may hold a password that the tenant must not see. By watching which of its endpoints gets a
-     * request, the tenant could learn some bits of that password's hash.
+     * Replaces load balancing by Authorization header with load balancing by client address. Otherwise, a tenant could
+     * test guesses of a user's password: a correct guess reaches the same endpoint as the user's requests.
      */
     private static BalancePolicy blindToPasswords(BalancePolicy policy) {
         if (policy instanceof BalancePolicy.Sticky sticky) {

@@ -32,8 +32,8 @@ final class ClaimTable {
     private SortedMap<ListenPort, PortUsage> ports = new TreeMap<>();
     private AbsentClaims absent = new AbsentClaims();
     /**
-     * Records which applications are defined in files and which by container labels, because the file wins if both
-     * request the same route. Has one entry for each backend with both kinds, keyed by the backend's handle.
+     * If a file and a container on the same backend define the same route, the file wins. For each backend that has
+     * both, this map tells which applications come from which source.
      */
     private SortedMap<String, FilePriority> filePriorities = new TreeMap<>();
 
@@ -120,9 +120,7 @@ final class ClaimTable {
     }
 
     /**
-     * Replaces the application's claims on {@linkplain ClosedPaths closed paths}, leaving its other claims unchanged. A
-     * closed path is a route with access filters. It is blocked whenever the application is missing, so that an
-     * unprotected application cannot receive its requests.
+     * Like {@code replace}, but for the placeholder routes that block a protected application's URLs while it is down.
      */
     void replaceClosed(
             String application, Collection<RouteClaim.Request> before, Collection<RouteClaim.Request> after) {
@@ -170,11 +168,8 @@ final class ClaimTable {
     }
 
     /**
-     * Serializes the route claims, so that {@link #restore} can recover their priorities after a restart. A claim is
-     * saved even if no other application wants its route, because another may want it by then.
-     *
-     * <p>The output has a size limit, so the most important claims are written first: the operator's before the
-     * tenants', and within each group, contested claims before uncontested ones.
+     * Saves which application has which route, so that {@link #restore} can give the routes back after a restart. The
+     * size is limited, and the operator's routes take priority over the tenants'.
      */
     String toText() {
         List<List<AbsentClaims.Entry>> groups =
@@ -298,8 +293,8 @@ final class ClaimTable {
     }
 
     /**
-     * If two applications of one backend want different protocols on the same port, prefers the one defined in a file
-     * to the one defined by container labels. Runs whenever routes are assigned.
+     * A file and a container on the same backend may want one port for different protocols. This method gives such
+     * ports to the application defined in the file.
      */
     void preferProtocolsOfFiles() {
         for (FilePriority priority : filePriorities.values()) {
@@ -312,12 +307,8 @@ final class ClaimTable {
     }
 
     /**
-     * Gives an application defined in a file precedence over a container that claims the same path on the host,
-     * provided that both have the same owner.
-     *
-     * <p>Claims for a path form a queue, and the first one gets the path. The file's claim is moved up to just ahead of
-     * the container's. If the container's claim were moved down instead, a third application queued between the two
-     * could end up first.
+     * One owner may define the same route in both a configuration file and a container's labels. This method gives the
+     * route from the file priority over the container's route.
      */
     private void moveFilesForward(String host, FilePriority priority) {
         for (RouteClaim claim : at(host)) {
@@ -367,19 +358,16 @@ final class ClaimTable {
         before.forEach(request -> concerned.addAll(request.routes().hosts()));
         change.requests.forEach(request -> concerned.addAll(request.routes().hosts()));
         concerned.forEach(change::at);
-        // Decide who holds each port only after all hosts have been updated. Halfway through, the application may have
-        // lost its old routes without having its new ones yet, and its port could go to another application.
+        // Decide who gets each port only after all hosts are updated. Otherwise, an application could lose its port
+        // between removing one host and adding another.
         change.touched.forEach(PortUsage::settle);
         change.replaceAbsentPortHolders();
         change.touched.stream().filter(PortUsage::isEmpty).forEach(port -> ports.remove(port.port()));
     }
 
     /**
-     * Applies one application's route changes to the table, host by host.
-     *
-     * <p>To save memory, hosts with the same claims share one list. This class caches the replacement for each old
-     * list, so that those hosts still share a list afterwards. The cache is keyed by identity, because hashing long
-     * lists is too slow.
+     * Applies one application's route changes, host by host. To save memory, hosts with identical routes share one
+     * list, even after the change.
      */
     private final class Change {
         private final String application;
@@ -440,9 +428,8 @@ final class ClaimTable {
         }
 
         /**
-         * When an application loses its endpoints, its routes stay reserved for a while. This method records the
-         * priority it had on those routes, so that it regains that priority if it returns. It also removes the records
-         * of routes that are no longer reserved.
+         * Reserves a stopping application's routes on this host. Other applications may borrow the routes, but must
+         * give them back when the owner returns.
          */
         private void recordDepartures(String host, List<RouteClaim> before, List<RouteClaim> after) {
             for (AbsentClaims.Entry entry : absent.at(host)) {
@@ -472,9 +459,8 @@ final class ClaimTable {
         }
 
         /**
-         * Reconciles {@code claim} with the claims that are remembered for absent applications. If it comes from one of
-         * those applications returning, it takes the place of that application's remembered claim. If it is new, the
-         * remembered claims that must yield to it are discarded.
+         * We remember the routes of stopped applications, so that they can get them back after a restart. This method
+         * ends such a reservation when its application returns, or when a new application is allowed to take the route.
          */
         private void recordArrival(String host, RouteClaim claim) {
             boolean isNew = claim.claimant().sequence() == sequence;
@@ -497,9 +483,8 @@ final class ClaimTable {
         }
 
         /**
-         * Handles a new application that uses a port with a different protocol than the port's former users, which are
-         * now absent. Discards their remembered claims where these must yield, so that they cannot take the port back
-         * when they return.
+         * Cancels a stopped application's port reservation once a new application uses the port for a conflicting
+         * protocol. The new application must have at least the same priority.
          */
         void replaceAbsentPortHolders() {
             for (RouteClaim claim : newcomers) {

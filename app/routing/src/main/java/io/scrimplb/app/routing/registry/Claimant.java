@@ -4,14 +4,13 @@ import io.scrimplb.membership.Claims;
 import java.util.Comparator;
 
 /**
- * An application that competes for a route. The highest rank wins. Within a rank, the earliest claim wins.
+ * An application that is competing for a route. The highest rank wins; for example, the operator beats a tenant. Within
+ * a rank, it is first come, first served.
  *
- * <p>As an exception, an application defined in a file takes priority over an earlier one defined by a container. It is
- * <em>promoted</em>: it takes its competitor's sequence number, and a promoted claimant wins the resulting tie.
- *
- * @param sequence the order in which claims were made; lower is earlier
- * @param rights the rights granted by the backends' join token; unlimited for the operator's machines
- * @param promotedFrom the original sequence number, or 0 if the claimant was not promoted
+ * @param sequence the application's place in line; lower is earlier
+ * @param rights the permissions in the backends' join token; unlimited for the operator's machines
+ * @param promotedFrom normally 0. An application defined in a file may jump ahead of a container; this is then its
+ *     original place in line
  */
 record Claimant(Rank rank, long sequence, String application, Claims rights, long promotedFrom)
         implements Comparable<Claimant> {
@@ -36,9 +35,9 @@ record Claimant(Rank rank, long sequence, String application, Claims rights, lon
          */
         TRUSTED_REMEMBERED,
         /**
-         * An operator's access-protected application that is gone. Its routes return 503, so that their requests cannot
-         * fall through to an unprotected application. This lasts until the application is replaced or explicitly
-         * removed; see {@link ClosedPaths}.
+         * A placeholder for an operator's application that restricted access and is now gone. The placeholder answers
+         * 503, so that requests for {@code /admin} cannot reach a public application at {@code /}. See {@link
+         * ClosedPaths}.
          */
         TRUSTED_CLOSED,
         /** A tenant's application. */
@@ -49,8 +48,8 @@ record Claimant(Rank rank, long sequence, String application, Claims rights, lon
          */
         LIMITED_REMEMBERED,
         /**
-         * A tenant's access-protected application that is gone. Its routes return 503, so that their requests cannot
-         * fall through to an unprotected application; see {@link ClosedPaths}.
+         * A placeholder for a tenant's application that restricted access and is now gone. The placeholder answers 503,
+         * so that requests for {@code /admin} cannot reach a public application at {@code /}. See {@link ClosedPaths}.
          */
         LIMITED_CLOSED;
 
@@ -68,8 +67,8 @@ record Claimant(Rank rank, long sequence, String application, Claims rights, lon
         }
 
         /**
-         * Returns whether an application's route claims keep their age when its rank changes from this one to {@code
-         * other}. If not, they count as newly made. Age matters because the older claim wins when ranks are equal.
+         * Returns whether an application keeps its place in line for a route when its rank changes to {@code other}.
+         * For example, a tenant's application does not lose its place by restarting.
          */
         boolean isLike(Rank other) {
             return this == other || (limited() && other.limited() && !closed() && !other.closed());

@@ -14,17 +14,16 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Remembers the routes of a protected application, such as one that requires a password. If the application disappears,
- * its requests could fall through to an application without that protection, so the routes answer 503 instead; see
- * {@link ClosedPaths}. Load balancers save and exchange these records, and the newest record wins. Immutable.
+ * Remembers the routes of a protected application in case the application disappears. For example, a password-protected
+ * {@code /admin} must then answer 503 instead of falling through to a public {@code /}; see {@link ClosedPaths}. Load
+ * balancers save and exchange these records, and the newest wins. Immutable.
  *
- * @param name the name of the application, as in {@link ApplicationNames}
+ * @param name the application's name, as in {@link ApplicationNames}
  * @param rights identifies the tenant or operator that runs the application
- * @param places the routes to block. A record with no routes is a tombstone: it lifts the block, and overrides older
- *     records that other load balancers may still have
+ * @param places the routes to block, or empty to lift an earlier block
  * @param stampMillis when the record was written, in milliseconds since 1970
  * @param removed whether the record was written by {@code scrimp remove}
- * @param rivals the applications and endpoints that must not take over the routes; empty in a tombstone
+ * @param rivals the applications and endpoints that must not take over the routes; empty when lifting a block
  */
 public record ClosedPath(
         String name, Claims rights, List<Place> places, long stampMillis, boolean removed, Rivals rivals) {
@@ -35,8 +34,8 @@ public record ClosedPath(
     private static final int CHARS_PER_ROUTE = 100;
 
     /**
-     * The number of domains that one unparseable domain counts as in storage limits. Such a domain could mean any of
-     * the owner's sites, so its paths are blocked on all of them.
+     * An invalid domain counts as 50 domains towards the storage limit, because it blocks paths on all of the owner's
+     * sites.
      */
     private static final int DOMAINS_IF_UNKNOWN = 50;
 
@@ -54,17 +53,15 @@ public record ClosedPath(
     }
 
     /**
-     * The port, domains and paths that an application requested. If the application disappears, they determine which
-     * routes are blocked.
+     * The port, domains and paths to block if an application disappears.
      *
-     * <p>The values are stored unvalidated, and each load balancer applies its current policy when it uses them. For
-     * example, it fills in the current default port and drops domains that a tenant's token does not allow.
+     * <p>These values have not been validated. For example, they may include a domain that the tenant has no right to
+     * use.
      *
-     * @param protocol the protocol, with all HTTP variants stored as {@code HTTP}. A TCP or UDP application has its
-     *     port to itself, so nothing needs to be blocked for it
+     * @param protocol the protocol, with all HTTP variants stored as {@code HTTP}
      * @param listenPort the port, or null for the default
      * @param domains the domains, or empty for any host
-     * @param permitted whether any port and domain is allowed, as is the case for a static backend
+     * @param permitted whether the application may use any port and domain, as a static backend can
      */
     public record Place(
             @JsonProperty("tls") ApplicationProtocol protocol,
@@ -76,19 +73,16 @@ public record ClosedPath(
             @JsonProperty(required = true) List<String> paths,
             @JsonProperty("static") boolean permitted) {
         /**
-         * A placeholder that blocks no routes. A {@code ClosedPath} also remembers an application's protective filters,
-         * but only if it has at least one place. This place is for containers that have no routes to block, such as raw
-         * TCP services.
+         * A placeholder that matches no URL. Raw TCP containers have no URLs, but their {@code ClosedPath} still needs
+         * at least one {@code Place}.
          */
         static final Place NOWHERE = new Place(ApplicationProtocol.HTTP, null, List.of(), List.of(), false);
 
         public Place {
             protocol = protocol.isHttp() ? ApplicationProtocol.HTTP : protocol;
             domains = domains.stream().sorted().toList();
-            // An application's paths are blocked while it is gone, so that its requests cannot fall through to another
-            // application. Leave out "/" in two cases. If the application has no domains, "/" is the catch-all route,
-            // so there is nothing to fall through to. If its domain is unparseable, the paths are blocked on all of the
-            // owner's sites, and "/" would take them all down.
+            // If the domain is missing or invalid, the paths are blocked on all of the owner's sites. Leave out "/" in
+            // that case, or a single typo could take those sites down completely.
             boolean anyHost = domains.stream().allMatch(Application.UNKNOWN_DOMAIN::equals);
             paths = paths.stream()
                     .filter(path -> !(anyHost && path.equals("/")))
@@ -106,17 +100,17 @@ public record ClosedPath(
         }
 
         /**
-         * Returns whether requests for these routes could match another application's routes if this application
-         * disappeared.
+         * Returns whether another application could receive these routes' requests once this application is gone. For
+         * example, {@code /admin} can fall through to {@code /}.
          */
         public boolean canFallThrough() {
             return !protocol.takesWholePort() && !paths.isEmpty();
         }
 
         /**
-         * Returns whether one of the application's domains could not be parsed. Its paths could then belong to any site
-         * of the same owner, so they are blocked on all of those sites. The path {@code /} is exempt, because blocking
-         * it would take the sites down entirely.
+         * Returns whether one of the application's domains could not be parsed. To be safe, a path such as {@code
+         * /admin} is then blocked on all of the owner's sites. The path {@code /} is exempt, to keep those sites
+         * online.
          */
         boolean hasUnknownDomain() {
             return domains.contains(Application.UNKNOWN_DOMAIN);
@@ -141,9 +135,8 @@ public record ClosedPath(
     }
 
     /**
-     * Returns the size of this record for the storage limits of {@link ClosedPaths}, which are measured in routes. Each
-     * combination of a domain and a path counts as one route, as does every {@code CHARS_PER_ROUTE} characters of text.
-     * The result is at least 1.
+     * Returns this record's size in routes, for the storage limits of {@link ClosedPaths}. For example, two domains
+     * with three paths count as six routes. Long text adds to the count, and the minimum is 1.
      */
     int routes() {
         int routes = 0;

@@ -44,9 +44,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class ClosedPaths {
     /**
-     * Maximum number of routes on the block list for the operator's applications; see {@link ClosedPath#routes}. Routes
-     * beyond the limit are not added, and so will not be blocked when their application stops. We do not evict older
-     * routes to make room, because that could expose a path that is blocked right now.
+     * Maximum number of the operator's routes on the block list; see {@link ClosedPath#routes}. A full list rejects new
+     * routes, because evicting an old route could expose a blocked path.
      */
     static final int MAX_ROUTES_OF_OPERATOR = 5_000;
 
@@ -57,18 +56,15 @@ final class ClosedPaths {
     static final int MAX_ROUTES_OF_TENANTS = 5_000;
 
     /**
-     * When an application's routes are unblocked, a tombstone is kept so that a peer's stale record cannot block them
-     * again. This is the limit on the total size of the tombstones, as measured by {@code ClosedPath.routes()}. The
-     * oldest are dropped first.
+     * We remember up to 2,000 recently unblocked routes, so that an outdated peer cannot block them again.
      *
      * <p>Together, the limits in this class keep the saved file within 3 MB.
      */
     static final int MAX_REOPENED = 2_000;
 
     /**
-     * Maximum number of records to keep, per tenant or operator, for containers that no longer exist. Records that
-     * still block a route do not count, because users can see and delete those. The others are invisible to users and
-     * would accumulate without this limit.
+     * We remember a protected container's filters after the container is deleted. To keep such records from piling up,
+     * each owner gets at most 50. Records that still block a URL are exempt.
      */
     private static final int MAX_GONE_CONTAINERS = 50;
 
@@ -155,9 +151,8 @@ final class ClosedPaths {
     private final Map<String, List<RouteClaim.Request>> requests = new HashMap<>();
 
     /**
-     * The names of applications whose domain cannot be parsed. We cannot tell on which host to block such an
-     * application's paths, so we block them wherever the same owner serves those paths. That set of hosts changes over
-     * time and must be recomputed.
+     * The applications whose domain has a syntax error. We cannot tell which site was meant, so we block their paths on
+     * each of the owner's sites that could match.
      */
     private final Set<String> withUnknownDomain = new TreeSet<>();
 
@@ -207,17 +202,15 @@ final class ClosedPaths {
     }
 
     /**
-     * Processes the current announcement of a backend or other source. If an application restricts access, or might do
-     * so because its definition is unreadable, its routes are stored so that they can be blocked when it stops. If an
-     * application replaces a stopped one, the stopped one's routes are unblocked.
+     * Updates the stored routes from the applications that {@code source} announces. If a password-protected {@code
+     * /admin} later goes down, its stored route is blocked. This keeps its requests from reaching a public {@code /}.
      */
     void define(String source, List<Definition> definitions, Instant now) {
         Set<Offered> own = new LinkedHashSet<>();
         for (Definition definition : definitions) {
             if (definition.needsEntry()) {
-                // Count an unreadable definition as readable if the same application also has a readable one with the
-                // same routes. This happens after a bad edit: the backend announces the broken definition, but keeps
-                // serving the last valid one.
+                // When an edit breaks an application file, the backend announces both the broken definition and the
+                // last valid one. Treat the broken definition as valid if its routes have not changed.
                 boolean readable = definition.readable()
                         || definitions.stream()
                                 .anyMatch(other -> other.readable()
@@ -257,9 +250,8 @@ final class ClosedPaths {
     }
 
     /**
-     * Removes from the block list the routes that a newly deployed definition supersedes. These are the application's
-     * own previous routes, and the routes that it takes over from another application of the same owner. A route stays
-     * on the list as long as some backend still announces the old definition.
+     * Unblocks the routes that a new definition replaces. For example, after an application moves from /old to /new,
+     * /old is unblocked once no backend announces it.
      *
      * <p>Also clears the "removed" flag set by {@code scrimp remove}.
      */
@@ -282,9 +274,8 @@ final class ClosedPaths {
             if (!sameName && !definition.closes() && rivals(key).isWaiting(definition.name())) {
                 continue;
             }
-            // A protected application is replacing one with a different name. Keep the old application's record as long
-            // as it bars a third application from these routes; that one could otherwise take them whenever the
-            // replacement restarts. The record does not bar the replacement itself.
+            // Suppose that protected application B replaces A, while public application C also wants A's URLs. Keep A's
+            // entry, because it stops C from taking over whenever B restarts.
             if (!sameName && definition.closes() && holdsBackOthers(key, definition.name(), hosts)) {
                 continue;
             }
@@ -309,9 +300,8 @@ final class ClosedPaths {
     }
 
     /**
-     * For each protected application, records the other applications that request its routes, so that they cannot take
-     * over when it stops; see {@link Rivals}. This must be done while it is still running. Afterwards, we could not
-     * tell these competitors from an application that was deployed to replace it.
+     * Records which applications compete for the URLs of a running, protected application. These competitors must not
+     * take over after a crash, because they may lack the protection.
      */
     void followRivals(Map<String, RegisteredApplication> applications, Instant now) {
         withUnknownDomain.forEach(this::claim);
@@ -331,9 +321,8 @@ final class ClosedPaths {
     }
 
     /**
-     * Returns the entry's list of applications that must not take over its routes, with one correction. An application
-     * defined in a file has priority over a container on the same machine, so it is removed from that container's list.
-     * It may have been added while it ran on another machine, or by an older Scrimp release.
+     * Returns the applications that must not take over these protected routes during an outage. A configuration file
+     * may override a container on the same machine, so such takeovers are allowed.
      */
     private Rivals withoutPreferredFiles(ClosedPath entry) {
         Rivals rivals = entry.rivals();
@@ -355,25 +344,23 @@ final class ClosedPaths {
         Rivals rivals = application.withoutSettled(known);
         for (Offer offer : application.offers()) {
             if (!offer.rights().equals(key.rights()) && rivals.isWaiting(key.name())) {
-                // This backend uses the application's name but belongs to another tenant, so exclude it. Otherwise its
-                // filters could become the application's filters while the owner is offline, and the owner's backends
-                // would be rejected on their return for not matching them.
+                // Exclude another tenant's backend that uses this application's name. Otherwise, that tenant could
+                // change the filters during an outage and lock out the owner.
                 rivals = rivals.withForeign(offer);
             }
         }
         Offer decisive =
                 application.mayHaveRivals() ? application.decisiveOffer().orElse(null) : null;
-        // Record the application's current filters, and exclude endpoints with different ones. Skip this if the shared
-        // record already describes a newer container than the one we took the filters from, because our filters are
-        // then the outdated ones.
+        // An outage must not send requests to an endpoint with weaker protection, such as no login. So remember which
+        // endpoints have different filters from the active one, unless the active one is itself outdated.
         return decisive != null && rivals.newerThan(decisive).isEmpty() && isProtected(application.name(), decisive)
                 ? application.withLeftOut(application.withContainersInForce(rivals, decisive), decisive)
                 : rivals;
     }
 
     private boolean isProtected(String name, Offer offer) {
-        // It is not enough that the backend announces a protected application of this name. It may run several
-        // containers under that name, some without protective filters, so also check this endpoint's own settings.
+        // Also check this endpoint's own settings. A backend can run both protected and unprotected containers under
+        // one application name.
         return offered
                         .getOrDefault(offer.isStatic() ? Source.Configuration.handleOf(name) : offer.source(), Set.of())
                         .stream()
@@ -396,13 +383,12 @@ final class ClosedPaths {
     }
 
     /**
-     * Finds the applications that must not take over a route when the protected application on it stops. An application
-     * is protected if it restricts access, for example with a password. A competitor is exempt if it is protected as
-     * well and has the same owner.
+     * Examines the applications that want the same route. If one protects the route, for example with a password,
+     * records which of the others must not replace it in an outage.
      *
-     * @param inOrder the applications that request the route, highest priority first
+     * @param inOrder the applications that want the route, highest priority first
      * @param present the protected applications that are currently announced
-     * @param found receives the excluded applications for each protected application
+     * @param found receives the result for each protected application
      */
     private void addClaimants(List<Claimant> inOrder, Set<Key> present, Map<Key, Rivals> found) {
         for (Claimant closed :
@@ -417,9 +403,8 @@ final class ClosedPaths {
                         || (isProtected && !(foreign && other.rank().closed()))) {
                     continue;
                 }
-                // Decide whether 'other' must be kept from taking over this route when the protected application
-                // 'closed' stops. If 'other' is protected too, the route belongs to whichever claimed it first, running
-                // or not, unless the two share their filters.
+                // If two applications want the same protected URL, the one that came later must wait. This holds even
+                // while the first is down, because a takeover could weaken the protection.
                 boolean waits = isProtected
                         ? closed.compareTo(other) < 0 && !shareProtection(closed, other, inOrder)
                         : behind || (foreign && !present.contains(key));
@@ -433,12 +418,8 @@ final class ClosedPaths {
     }
 
     /**
-     * Returns whether two tenants run the same application with the same filters, so that either may take over from the
-     * other.
-     *
-     * <p>The filters are not compared here. They must be the same if the operator has configured them for the
-     * application, or if both tenants are serving it now, since endpoints with different filters are never used
-     * together.
+     * Returns whether two tenants run the same application with the same access filters. If so, either can safely take
+     * over the other's requests.
      */
     private boolean shareProtection(Claimant one, Claimant other, List<Claimant> all) {
         List<Key> serving = all.stream()
@@ -463,8 +444,8 @@ final class ClosedPaths {
     }
 
     /**
-     * Returns the applications and endpoints that must not receive the requests of the access-restricted application
-     * {@code name} if it stops. If several tenants have an application of that name, the result covers all of them.
+     * Returns the applications and endpoints that must not get the named application's requests, even during an outage.
+     * If several tenants use this name, their lists are combined.
      */
     Rivals rivals(String name) {
         List<ClosedPath> named = entries.get(name);
@@ -481,9 +462,8 @@ final class ClosedPaths {
         Map<String, Set<Key>> obstacles = new HashMap<>();
         for (ClosedPath entry : all()) {
             for (String rival : entry.rivals().waitingApplications()) {
-                // Waive the ban on a competitor that is itself protected, if it has the same owner or if the two
-                // applications ban each other. A mutual ban arises when load balancers disagree about which one came
-                // first, and would leave neither able to serve the route.
+                // An application may normally not take over another's protected URL. Allow it if both are protected and
+                // have the same owner. Also allow it if the two block each other, which is a deadlock.
                 boolean passes = entries.getOrDefault(rival, List.of()).stream()
                         .filter(own -> !own.equals(entry) && !own.places().isEmpty())
                         .anyMatch(own -> own.rights().equals(entry.rights())
@@ -497,9 +477,8 @@ final class ClosedPaths {
     }
 
     /**
-     * Records the protected routes of a backend that has left the cluster, so that they are blocked while nothing
-     * serves them. Its last known {@code definitions} may be out of date, so this method only adds routes, and it skips
-     * applications that were deleted with {@code scrimp remove}.
+     * Blocks the protected routes of a backend that has left the cluster. Routes that a user has released with {@code
+     * scrimp remove} are not blocked again.
      */
     void defineAway(List<Definition> definitions, Instant now) {
         definitions.stream()
@@ -541,15 +520,13 @@ final class ClosedPaths {
     }
 
     /**
-     * Returns the updated records for {@code scrimp remove}, without storing them. The update takes the application's
-     * routes off the block list, except for routes on which another backend still serves it. It also readmits endpoints
-     * that were excluded for having different filters.
+     * Returns the changes that {@code scrimp remove} needs to make, without applying them. A protected application's
+     * URLs stay blocked while the application is down, and this command releases them.
      *
-     * @param name the application name from the command line. The operator may name a tenant's application
-     * @param rights the rights of the member that runs the command
-     * @param withdrawing tests whether the application is being removed from a given backend
-     * @param waitsForRemoval tests whether an application is down because all its endpoints are excluded. If so, a
-     *     record is returned to readmit them even if no route changes
+     * @param name the application name from the command line
+     * @param rights the rights of whoever runs the command. Tenants can remove only their own applications
+     * @param withdrawing tests whether a backend is about to stop serving the application
+     * @param waitsForRemoval tests whether an application is down because its endpoints have the wrong filters
      */
     List<ClosedPath> removals(
             String name, Claims rights, Predicate<String> withdrawing, Predicate<String> waitsForRemoval, Instant now) {
@@ -572,10 +549,7 @@ final class ClosedPaths {
         return removals;
     }
 
-    /**
-     * Returns whether the application being removed has any routes on the block list. It can have a record without such
-     * routes, if the record serves only to remember a container's filters.
-     */
+    /** Returns whether the application being removed has any routes that we block while it is down. */
     boolean closesRoutes(ClosedPath removal) {
         return places(new Key(removal)).stream().anyMatch(Place::canFallThrough);
     }
@@ -605,23 +579,21 @@ final class ClosedPaths {
             if (newer && put(other)) {
                 taken.add(other);
                 if (!other.removed()) {
-                    // A record also describes the application's newest container. The peer's record has just replaced
-                    // ours, but we may have seen a newer container than the peer has, so merge that information back
-                    // in.
+                    // We have adopted the peer's record, but our information about the application's containers may be
+                    // newer. Merge that information back in.
                     setRivals(new Key(other), other.rivals().withContainersOf(before), now)
                             .ifPresent(taken::add);
                 }
             } else if (!newer && !isRemoved(new Key(other))) {
-                // Keep our record, since the peer's is not newer, but merge in the peer's list of applications that
-                // must not take over the routes. A peer that has been running longer may know of some that we have
-                // never seen.
+                // The peer may know of more applications or endpoints that must not take over these protected routes.
+                // Add them to our list, even though the peer's record is not newer.
                 Key key = new Key(other);
                 setRivals(key, rivals(key).and(other.rivals()), now).ifPresent(taken::add);
             }
         }
         if (!taken.isEmpty()) {
-            // The records that we just took from the peer may lack routes that backends currently announce to us, so
-            // add those routes again. This also retries any routes that did not fit within the storage limits before.
+            // The peer's list of protected routes has overwritten parts of ours. Add back any routes that our backends
+            // currently announce.
             allOffered().stream()
                     .filter(one -> !isRemoved(one.key()))
                     .forEach(one -> close(one.key(), one.place(), now));
@@ -770,10 +742,10 @@ final class ClosedPaths {
     }
 
     /**
-     * Returns the routes to block for the domains and paths in {@code place}. If a domain cannot be parsed, we do not
-     * know which host was meant, so the paths are blocked on every host where the same owner serves them.
+     * Returns the routes to block for {@code place}. If a domain has a syntax error, we cannot tell which site was
+     * meant. To be safe, the paths are then blocked on every host where the same owner serves them.
      *
-     * @param rights identifies the owner, which is a tenant or the operator
+     * @param rights identifies the owner: a tenant or the operator
      */
     private List<Place> resolve(Place place, Claims rights) {
         if (!place.hasUnknownDomain()) {
@@ -786,9 +758,8 @@ final class ClosedPaths {
     }
 
     /**
-     * Returns the hosts on which to block an application's paths when its domain cannot be parsed. Since the intended
-     * host is unknown, the result has the default host {@code *} and every host on which the same owner serves one of
-     * {@code place.paths()}.
+     * Returns the hosts that an unparseable domain might have meant. These are the default host {@code *} and every
+     * host where the owner serves the same paths.
      *
      * @param rights identifies the application's owner: a tenant or the operator
      */

@@ -9,32 +9,20 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Remembers the filters and creation time of an application's newest container. Immutable.
+ * Remembers the filters of an application's newest container, so that older containers cannot bypass them. For example,
+ * after a user adds a password, an old container without the password gets no requests. Immutable.
  *
- * <p>Older containers get no requests if their filters differ. For example, after a user adds a password, an old
- * container without the password must not take over.
- *
- * <p>Each machine reports creation times by its own clock, which may be wrong, so the load balancer also converts them
- * to its clock. Another container is compared with the remembered one as follows:
- *
- * <ul>
- * <li>It counts as older if its converted time is more than ten seconds earlier.
- * <li>It counts as newer if its converted time is more than ten seconds later, and it was announced soon after its
- * creation.
- * <li>In all other cases, the unconverted times are compared.
- * </ul>
- *
- * @param createdMillis the creation time by the machine's clock, in epoch milliseconds
- * @param observedMillis the creation time by a load balancer's clock, or 0 if unknown
- * @param filters the hashes of the filter settings, one for each way in which the same settings were written
- * @param decidedAt the time of the last rollout decision before this record was made. A promotion after this time can
- *     let an older container serve again
+ * @param createdMillis the container's creation time according to its host, in epoch milliseconds
+ * @param observedMillis the creation time according to a load balancer's clock, or 0 if unknown
+ * @param filters hashes of the filter settings, one for each known way of writing them
+ * @param decidedAt when the operator had last promoted or rolled back a version. A later promotion lets an older
+ *     container serve again
  */
 public record ContainerProtection(
         long createdMillis, @JsonInclude(NON_DEFAULT) long observedMillis, List<String> filters, long decidedAt) {
     /**
-     * The margin of error of {@code observedMillis}. A load balancer derives that time from the container's age as
-     * stated in a backend's message, without knowing how long the message was in transit.
+     * The margin of error of {@code observedMillis}. It allows for network delay between the backend and the load
+     * balancer.
      */
     private static final long MAX_DELAY_MILLIS = 10_000;
 
@@ -49,9 +37,9 @@ public record ContainerProtection(
     }
 
     /**
-     * Creates a record with the creation time of the newest of the given containers.
+     * Records the containers' filters and their latest creation time.
      *
-     * @param containers the containers whose filter settings the application currently uses; must not be empty
+     * @param containers the containers that define the application's current filters; must not be empty
      */
     static ContainerProtection of(List<Offer.Container> containers, long decidedAt) {
         return new ContainerProtection(
@@ -68,9 +56,8 @@ public record ContainerProtection(
     }
 
     /**
-     * Returns a copy updated from the running containers. Containers created before the recorded time get no requests
-     * if their filters differ. That time never decreases, so they stay excluded even if the newest container is
-     * deleted.
+     * Returns a copy updated from the running containers. The recorded creation time never moves backward. Otherwise,
+     * deleting the newest container could put an older container's outdated filters back into effect.
      *
      * @param present the state of the running containers
      */
@@ -87,9 +74,8 @@ public record ContainerProtection(
     }
 
     /**
-     * Chooses between two records. The one made after the more recent rollout decision (such as a rollback) wins, and
-     * in a tie, the one for the newer container. Always preferring the newer container would undo an operator's
-     * rollback.
+     * Returns the more up-to-date of two records. A more recent operator decision outranks a more recent container, so
+     * that a rollback to an older container stays in effect.
      */
     static ContainerProtection later(ContainerProtection one, ContainerProtection other) {
         Comparator<ContainerProtection> order = Comparator.comparingLong(ContainerProtection::decidedAt)

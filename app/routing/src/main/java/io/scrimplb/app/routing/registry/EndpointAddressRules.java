@@ -188,9 +188,8 @@ record EndpointAddressRules(
                             : RegistryProblem.ADDRESS_OF_THIS_HOST.of(shown));
         }
         boolean named = !limited || facts.claims().allowsAddress(host);
-        // A backend that has operator rights and runs on this host may announce any private address, such as a
-        // container's, without proving that it owns the address. This is safe because the backend could already connect
-        // to that address itself.
+        // An operator's backend on this host may announce any private address, such as a container's. This is safe
+        // because the backend can already reach the same networks.
         boolean sameNetworks = onThisHost
                 && facts.claims().isOperator()
                 && application.host() != null
@@ -201,8 +200,8 @@ record EndpointAddressRules(
                     shown,
                     seen == null ? "an address that this load balancer has not verified yet" : seen.getHostAddress()));
         }
-        // A member normally proves that it owns an address by connecting from it. That proves nothing if the address
-        // belongs to another load balancer, which may merely be forwarding the member's connection from elsewhere.
+        // Do not let a backend claim another load balancer's address. Connecting from that address proves nothing,
+        // because every connection that the load balancer forwards comes from there too.
         if (!named && otherLoadBalancers.contains(host)) {
             return Verdict.refused(RegistryProblem.ADDRESS_OF_OTHER_BALANCER.of(shown));
         }
@@ -237,12 +236,11 @@ record EndpointAddressRules(
     }
 
     /**
-     * Chooses the address at which to reach a backend that uses a join token. Returns {@code own} if the token permits
-     * that address, since {@code seen} may be that of a NAT gateway. Otherwise the backend's claim cannot be trusted,
-     * and {@code seen} is returned if it is known.
+     * Chooses the address of a backend with a join token. We prefer the reported address if the token allows it,
+     * because the observed address may be a NAT gateway's.
      *
      * @param own the address that the backend reports
-     * @param seen the source address of the backend's connection
+     * @param seen the observed source address of its connection
      */
     private static @Nullable InetAddress ofLimitedMember(
             @Nullable InetAddress own, @Nullable InetAddress seen, MemberFacts facts) {

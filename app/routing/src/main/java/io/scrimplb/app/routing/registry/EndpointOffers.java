@@ -20,21 +20,12 @@ import java.util.stream.Collectors;
 /**
  * Combines one member's endpoints for an application into an {@code Offer}.
  *
- * <p>This class also detects loops among load balancers, in the same way as BGP (RFC 4271, 9.1.2). Each announcement
- * lists the load balancers that have forwarded it. A load balancer that finds its own name in the list rejects the
- * announcement.
- *
- * <p>An application can arrive along several paths, each with its own list, but only the longest list is passed on.
- * Loops are still detected: a list grows each time it is forwarded, so one that travels in a loop eventually becomes
- * the longest.
+ * <p>This class also prevents forwarding loops between load balancers, as BGP does (RFC 4271, 9.1.2). Each announcement
+ * lists the load balancers that it has passed through. We reject it if our own cluster is on that list.
  */
 final class EndpointOffers {
 
-    /**
-     * The names of this cluster's load balancers, used to detect forwarding loops. An announcement lists the load
-     * balancers that have forwarded it. If one of these names is listed, the announcement has left this cluster and
-     * come back.
-     */
+    /** The names of this cluster's load balancers. Finding one in an announcement's forwarding path reveals a loop. */
     private final Set<String> ownCluster = new HashSet<>();
 
     EndpointOffers(Sources sources) {
@@ -101,9 +92,8 @@ final class EndpointOffers {
     /**
      * Pairs each accepted endpoint address with its settings.
      *
-     * <p>The settings contain a hash of the endpoint's definition, by which {@link Rivals} recognizes the endpoint
-     * later. The hash must stay the same when other endpoints come and go, so it is computed from the endpoint's own
-     * routes and not from {@code joined}.
+     * <p>Each endpoint keeps the hash of its own definition, from before the routes were combined. {@link Rivals} can
+     * thus recognize the endpoint even as other endpoints come and go.
      *
      * @param joined the combined routes of all endpoints
      */

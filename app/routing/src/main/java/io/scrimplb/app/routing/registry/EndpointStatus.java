@@ -129,10 +129,7 @@ public record EndpointStatus(
                 && socketAddress.getAddress().isLoopbackAddress();
     }
 
-    /**
-     * Returns a copy that records the directory or Unix socket that this endpoint serves, so that users are shown
-     * {@code target} instead of the endpoint's address.
-     */
+    /** Returns a copy that displays a directory or Unix socket path instead of the endpoint's address. */
     public EndpointStatus serving(String target) {
         return new EndpointStatus(
                 member,

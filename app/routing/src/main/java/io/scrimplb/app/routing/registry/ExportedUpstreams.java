@@ -119,12 +119,11 @@ record ExportedUpstreams(AssignedRoutes routes, ApplicationDefaults defaults, Op
     }
 
     /**
-     * Describes one application version to the parent load balancers. Its settings are copied from an endpoint in
-     * {@code trusted} that runs this version. If there is none, they are copied from the endpoint in {@code trusted}
-     * with the highest version.
+     * Describes one application version to the parent load balancers.
      *
-     * @param offers the endpoints that run the version
-     * @param trusted the endpoints, of any version, that are allowed to determine the application's settings
+     * @param offers the endpoints that run this version
+     * @param trusted the endpoints that may supply the settings. We prefer an endpoint with this version, and fall back
+     *     to the highest version
      */
     private ExportedUpstream.Version version(String name, List<Offer> offers, List<Offer> trusted) {
         ApplicationVersion version = offers.get(0).terms().version();

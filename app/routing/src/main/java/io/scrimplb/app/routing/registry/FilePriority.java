@@ -6,12 +6,11 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Gives applications defined in files priority over those defined by container labels, when both request the same
- * route.
+ * Gives configuration files priority over container labels when both define the same route.
  *
- * @param files the applications defined in files, as a map from name to the owner's rights
- * @param containers the same for applications defined by labels
- * @param hosts the hosts that the containers request
+ * @param files maps the name of each application defined in a file to its owner's permissions
+ * @param containers the same for applications defined by container labels
+ * @param hosts the host names that the containers want to serve
  */
 record FilePriority(Map<String, Claims> files, Map<String, Claims> containers, Set<String> hosts) {
     boolean isFile(Claimant claimant) {
@@ -23,12 +22,12 @@ record FilePriority(Map<String, Claims> files, Map<String, Claims> containers, S
     }
 
     /**
-     * Returns whether {@code waiting} may take over a port or host that other applications serve with a different
-     * protocol. For this, it must be defined in a file. In addition, each of the others must either rank lower, or be a
-     * container with the same rank and owner.
+     * Settles a conflict between applications that want the same port or host for different protocols. An application
+     * defined in a file beats its owner's containers at equal priority, and any application of lower priority.
      *
-     * @param waiting the application that needs the new protocol
-     * @param served the applications that use the current protocol
+     * @param waiting the application that wants the port or host
+     * @param served the applications that use the port or host now
+     * @return whether {@code waiting} takes over
      */
     boolean displaces(Claimant waiting, Collection<Claimant> served) {
         return isFile(waiting)

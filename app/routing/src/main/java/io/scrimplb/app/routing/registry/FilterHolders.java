@@ -8,14 +8,11 @@ import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
- * Decides which filters an application uses when its backends announce different ones. There can be only one set,
- * because filters run before an endpoint is chosen. Backends that announce a different set get no requests.
+ * The backends that determine an application's filters, such as whether a password is required. Backends with
+ * conflicting filters get no requests.
  *
- * <p>The backends that announced the set now in use are called <em>holders</em>. If a holder announces a new set, the
- * application switches to it.
- *
- * <p>A backend that has a different set from the moment it joins is called a <em>stranger</em>. The application uses
- * its set only while no holder is available.
+ * <p>The "holders" are the backends that already serve the application. A new backend can change the filters only when
+ * no holder is available.
  *
  * @param offers the first endpoint of each holder
  */
@@ -23,25 +20,24 @@ record FilterHolders(List<Offer> offers) {
     static final FilterHolders NONE = new FilterHolders(List.of());
 
     /**
-     * Returns whether the filters announced in {@code offer} are compatible with those that the application currently
-     * uses. If the offer covers several endpoints, each with its own filters, one compatible endpoint is enough.
+     * Returns whether a backend has at least one endpoint whose filters are compatible with the application's.
      *
-     * @param decisive the endpoint whose filters the application uses
+     * @param decisive the endpoint from which the application takes its filters
+     * @param offer the backend's endpoints
      */
     static boolean admits(Offer decisive, Offer offer) {
         if (!offer.entries().isEmpty()) {
             return offer.byEndpoint().stream().anyMatch(entry -> admits(decisive, entry));
         }
         if (offer.isChild()) {
-            // A child load balancer applies its own filters to the requests that we forward, so they need not match
-            // ours. Rewrite filters are the exception, because they change the path that we send. The child must have
-            // announced each of ours, or it could get a path that it does not expect.
+            // For a child load balancer, only the rewrites must match, because they determine the path that we forward.
+            // Other filters may differ, since the child runs those itself.
             return decisive.filters().stream()
                     .filter(filter -> filter.unconditional() instanceof RewriteSpec)
                     .allMatch(offer.filters()::contains);
         }
-        // Treat unreadable filters as compatible. Such a backend gets no requests in any case, and rejecting it here
-        // would free its routes for another application to take.
+        // If we cannot parse a backend's settings, it gets no requests anyway. Still count it as compatible, so that
+        // its routes are not handed to another application.
         return offer.terms().settings().isEmpty() || offer.hasFiltersOf(decisive);
     }
 
@@ -74,11 +70,8 @@ record FilterHolders(List<Offer> offers) {
     }
 
     /**
-     * Recomputes which backends are entitled to change the application's filters. These are the backends that announce
-     * the filters currently in force.
-     *
-     * <p>They keep this right while they are temporarily unavailable. If a backend with different filters serves the
-     * application in the meantime, it does not acquire the right.
+     * Updates the list of backends that may change the application's filters. A backend gets on the list by using the
+     * current filters. It stays listed during a temporary outage, so that a newcomer cannot seize control.
      *
      * @param candidates one element per endpoint, grouped by backend
      * @param mayReturn tests whether an unavailable backend may come back
@@ -121,9 +114,8 @@ record FilterHolders(List<Offer> offers) {
     }
 
     /**
-     * Returns whether no earlier element of {@code candidates} comes from the same backend as {@code offer}. Backends
-     * list their containers newest first, so this identifies a backend's newest container. Only that container may
-     * change the application's filters.
+     * Returns whether {@code offer} is the first listed endpoint of its backend. A backend lists its newest container
+     * first, and only that container may change the application's filters.
      */
     private static boolean isFirstOfItsSource(Offer offer, List<Offer> candidates) {
         return candidates.stream()

@@ -53,10 +53,7 @@ public record LeaseStatus(
         problems = List.copyOf(problems);
     }
 
-    /**
-     * Returns the application's routes, such as {@code :443 shop.example.com/cart}, whose host is in {@code hosts}.
-     * This leaves out hosts that only the application's other endpoints requested.
-     */
+    /** Returns the application's routes on this lease's hosts, such as {@code :443 shop.example.com/cart}. */
     public List<Route> routes() {
         return allRoutes.stream().filter(route -> hosts.contains(route.host())).toList();
     }

@@ -27,9 +27,8 @@ public record LeasedEndpoint(String id, InetAddress address, Application applica
      */
     private static final char TOKEN = '~';
     /**
-     * The length, in hex digits, of the hash at the end of a tenant's lease ID. The hash is computed from the tenant's
-     * permissions, and keeps tenants from overwriting each other's leases. At 96 bits, matching another tenant's hash
-     * is infeasible.
+     * The length of the tenant hash in a lease ID. With 24 hex digits (96 bits), a tenant cannot forge another tenant's
+     * ID.
      */
     private static final int OWNER_DIGITS = 24;
 

@@ -27,10 +27,7 @@ public record ListenerTlsPolicy(
         plainPorts = Set.copyOf(plainPorts);
     }
 
-    /**
-     * Returns whether {@code port} redirects requests to the HTTPS port by default; individual applications can be
-     * exempt. If the HTTPS port itself is configured without TLS, no port redirects to it.
-     */
+    /** Returns whether {@code port} redirects to HTTPS. Individual applications may opt out. */
     boolean redirects(int port) {
         return on
                 && port != httpsPort

@@ -50,9 +50,8 @@ public final class LocalUpstream {
         Optional<String> domain = application.domains().stream()
                 .filter(host -> !host.startsWith("*"))
                 .findFirst();
-        // The health check needs the application's public port and scheme. Only the load balancers know them, so guess.
-        // At worst, a wrong guess makes the check fail from the start, and the backend ignores a check until it has
-        // passed once.
+        // Guess the site's public port and scheme for the health check, since only the load balancers know them. A
+        // wrong guess is harmless, because the backend ignores a check that has never passed.
         int port = Objects.requireNonNullElse(application.listenPort(), HTTPS_PORT);
         SiteSpec site = new SiteSpec(ApplicationPlanner.checkedHost(application.domains()), port, port == HTTPS_PORT);
         try {

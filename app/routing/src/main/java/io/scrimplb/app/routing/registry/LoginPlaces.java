@@ -34,8 +34,8 @@ final class LoginPlaces {
     }
 
     /**
-     * Returns a reason to reject the claim if it comes from a tenant's application and {@code host} belongs to an
-     * authentication service. Returns empty for all other claims.
+     * Keeps tenants from claiming an authentication service's host. Returns the reason for the refusal, or empty for
+     * any other claim.
      */
     Optional<Obstacle> refusal(String host, RouteClaim claim) {
         String name = claim.claimant().application();
@@ -46,13 +46,11 @@ final class LoginPlaces {
     }
 
     /**
-     * Returns whether a tenant is claiming a path that belongs to an authentication service. This is the case if {@code
-     * claim} comes from a tenant, {@code other} comes from such a service, and a path of {@code claim} is at or below a
-     * path of {@code other}. For example, if the service is at {@code /oauth2}, tenants may not claim {@code
-     * /oauth2/callback}.
+     * Returns whether a tenant wants a path that belongs to an authentication service. For example, with the service at
+     * {@code /oauth2}, tenants may not take {@code /oauth2/callback}.
      *
-     * @param claim the claim to check
-     * @param other a competing claim
+     * @param claim the routes to check
+     * @param other the routes of another application, which may be an authentication service
      */
     boolean intrudes(RouteClaim claim, RouteClaim other) {
         return !logins.isEmpty()

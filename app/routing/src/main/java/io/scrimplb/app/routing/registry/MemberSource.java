@@ -155,8 +155,8 @@ record MemberSource(
     }
 
     /**
-     * Returns whether this backend could be a restarted instance of {@code other}, judging by their application ports.
-     * That is ruled out only if this backend has announced ports and {@code other} uses none of them.
+     * Returns whether this backend could be a restarted {@code other}. If it has announced any applications, at least
+     * one must use the same port as before.
      */
     boolean mayReplace(MemberSource other) {
         Set<Integer> ports = applicationPorts();

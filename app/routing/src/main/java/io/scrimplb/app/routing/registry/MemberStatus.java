@@ -55,8 +55,8 @@ public record MemberStatus(
     }
 
     /**
-     * Returns the backend that shares a machine with this load balancer, so that the two can be displayed together.
-     * Returns empty unless that backend is working normally and is the only other member on the machine.
+     * Returns the healthy backend on the same machine as this load balancer, so that both can be displayed together.
+     * Returns empty unless they are the only two members on that machine.
      */
     public Optional<MemberStatus> backendBeside(List<MemberStatus> members) {
         if (role != Role.LOAD_BALANCER) {

@@ -4,11 +4,10 @@ import java.time.Duration;
 import java.time.Instant;
 
 /**
- * The current time on both the monotonic clock (the uptime) and the wall clock. Deadlines use the monotonic clock. The
- * wall clock is only for timestamps that leave or enter this process.
+ * The current time on two clocks: monotonic uptime for deadlines, and wall-clock time for external timestamps.
  *
- * @param startedAt the wall-clock time at which the uptime was zero, used to convert uptimes to dates. It is recomputed
- *     only after the system clock has been adjusted, so that repeated conversions give the same date
+ * @param startedAt the wall-clock time at uptime zero. It changes only when the system clock is adjusted, so date
+ *     conversions are repeatable
  */
 record Moment(Uptime uptime, Instant wall, Instant startedAt) {
     boolean hasReached(Uptime deadline) {

@@ -120,9 +120,8 @@ record Offer(
     }
 
     /**
-     * Returns a hash of the application's definition: its domains, paths and settings, and the rights granted by the
-     * backend's join token. The hash does not depend on the application's address or version, or on which backend
-     * offers it, so equal definitions on different machines have equal hashes.
+     * Returns a hash of the application's domains, paths, settings and rights. The address and version are excluded, so
+     * that definitions can be compared across machines.
      */
     String definitionHash() {
         return terms.definitionHash() != null
@@ -260,11 +259,7 @@ record Offer(
                     hash);
         }
 
-        /**
-         * Compares the settings on which all backends of an application should agree, and returns the names of those
-         * that differ. The connection settings are compared as a group, and reported as the single entry "backend-tls,
-         * proxy-protocol or hsts".
-         */
+        /** Returns the names of the settings on which two backends of the same application disagree. */
         List<String> differences(Terms other) {
             List<String> different = new ArrayList<>();
             if (!connection.equals(other.connection)) {
@@ -276,9 +271,8 @@ record Offer(
                 different.remove("rollout");
             }
             if (branch != null) {
-                // This offer comes from a child load balancer, which applies some settings itself, such as how to
-                // connect to the application. As its parent, we do not use those settings, so ignore differences in
-                // them.
+                // Ignore the settings that a child load balancer applies itself, such as how to connect to the
+                // application.
                 different.removeIf(key -> !ApplicationSettings.isForParents(key) || key.equals(CONNECTION));
             }
             return different;

@@ -167,8 +167,8 @@ final class OfferIntake {
     }
 
     /**
-     * Takes a backend saved by an earlier run, and blocks those of its routes that had access restrictions. Their
-     * requests could otherwise reach another application without those restrictions. See {@link Registry#closePathsOf}.
+     * Blocks the protected routes of a backend saved by an earlier run, so that requests cannot reach an unprotected
+     * application. See {@link Registry#closePathsOf}.
      */
     void closePathsOf(SavedBackend backend) {
         Claims rights = comparable(backend.facts().claims());
@@ -182,11 +182,8 @@ final class OfferIntake {
     }
 
     /**
-     * Describes an application to {@link ClosedPaths}. If the application has access restrictions, that class blocks
-     * its routes when it stops, so that their requests cannot reach an unrestricted application.
-     *
-     * @return the description, or empty if it would block routes and {@code rights} permit none of them. This keeps a
-     *     tenant from blocking someone else's site
+     * Describes an application to {@link ClosedPaths}, which blocks protected URLs during outages. Returns empty for a
+     * protected application whose owner may not use any of the requested URLs.
      */
     private Optional<ClosedPaths.Definition> definition(String source, Application application, Claims rights) {
         String name = validator.name(application, rights);
@@ -219,10 +216,8 @@ final class OfferIntake {
     }
 
     /**
-     * Describes a static backend to {@code ClosedPaths}. If the backend's routes have access restrictions, that class
-     * blocks them when the backend disappears, so that their requests cannot reach an unrestricted application.
-     *
-     * <p>Register the backend first, because the description says whether it was accepted.
+     * Describes a static backend to {@code ClosedPaths}, which blocks protected URLs during outages. Register the
+     * backend first, because the description includes whether registration succeeded.
      */
     private ClosedPaths.Definition definition(Application application) {
         String name = application.name();
@@ -233,12 +228,11 @@ final class OfferIntake {
     }
 
     /**
-     * Returns the rights that apply to an application. Normally these are the rights of the member that announced it
-     * ({@code ofSource}).
+     * Returns the permissions of an application's owner. The owner is normally the member that announced the
+     * application.
      *
-     * <p>A child load balancer may announce an application on behalf of a tenant. If the child has unlimited rights, we
-     * believe it and use the tenant's rights. Any other child is not believed, because it could invent tenants to gain
-     * extra quota or to win a domain.
+     * <p>A fully trusted child load balancer may name one of its tenants as the owner instead. Other members may not,
+     * because they could invent tenants to gain quota or domains.
      */
     private static Claims ownerRights(Application application, Claims ofSource) {
         Branch branch = application.branch();
@@ -272,8 +266,8 @@ final class OfferIntake {
     }
 
     /**
-     * Converts a machine's rights to a form that is equal for all machines of the same owner. For a tenant, that form
-     * consists of just the sorted domains and the ports. For the operator, it is always {@code Claims.UNLIMITED}.
+     * Reduces a machine's permissions to a key that identifies its owner. Two machines belong to the same tenant if
+     * they may use the same domains and ports.
      */
     static Claims comparable(Claims claims) {
         return claims.isOperator()

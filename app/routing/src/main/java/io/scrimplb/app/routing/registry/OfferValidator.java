@@ -85,8 +85,8 @@ final class OfferValidator {
     /**
      * A key in the cache of parsed settings.
      *
-     * @param application the application's name if the operator has overridden any of its settings, since the result is
-     *     then specific to it. Otherwise empty, so that applications with equal settings share an entry
+     * @param application the application's name if the operator overrides its settings. Otherwise empty, so that
+     *     applications with identical settings share a cache entry
      */
     private record SettingsText(
             String application, @Nullable String own) {}
@@ -313,11 +313,10 @@ final class OfferValidator {
     }
 
     /**
-     * The port, domains and paths on which an application asks to be served.
+     * The port, domains and paths requested by an application.
      *
-     * @param permitted true if the operator defined the application, which exempts it from the load balancer's
-     *     restrictions on ports, domains and paths
-     * @param rights the rights granted by the join token of the member that offers the application
+     * @param permitted true to allow any port, domain and path, because the operator defined the application
+     * @param rights the rights granted by the backend's join token
      */
     private record Request(
             @Nullable Integer listenPort, List<String> domains, List<String> paths, boolean permitted, Claims rights) {
@@ -336,9 +335,8 @@ final class OfferValidator {
     }
 
     /**
-     * Returns the routes to block while an application is missing or invalid, so that no other application receives its
-     * requests. Only routes that {@code rights} would allow it to serve are included, so a tenant cannot block someone
-     * else's site.
+     * Returns the routes to block while an application is down or misconfigured. Only routes permitted by {@code
+     * rights} are included, so a tenant cannot block someone else's site.
      */
     RouteSet routes(ClosedPath.Place place, Claims rights) {
         Request request = new Request(place.listenPort(), place.domains(), place.paths(), place.permitted(), rights);
@@ -393,9 +391,8 @@ final class OfferValidator {
     /**
      * Assembles an application's validated endpoints, routes and settings.
      *
-     * <p>Some errors make the application unsafe to serve: invalid settings, invalid CA certificates, or an unsupported
-     * wildcard in a path. The result then has no endpoints. It keeps its routes, so that their requests fail instead of
-     * going to another application.
+     * <p>After a serious error, such as invalid settings, the result has routes but no endpoints. Requests then fail
+     * instead of reaching another application.
      */
     private Offer offer(
             String source,
@@ -505,9 +502,8 @@ final class OfferValidator {
         for (String path : request.paths().isEmpty() ? List.of("/") : request.paths()) {
             String prefix = withoutTrailingSlash(path);
             if (PathPrefix.isPattern(path)) {
-                // A pattern such as /admin/* is an error that keeps the application from being served. Still reserve
-                // the prefix before the wildcard. Otherwise, its requests would go to another application without
-                // passing this application's filters.
+                // Treat the unsupported pattern /admin/* as /admin. If we ignored the pattern, requests for /admin
+                // could go to another application that requires no login.
                 prefix = PathPrefix.beforePattern(path);
             }
             if (!PATH.matcher(path).matches()) {

@@ -95,8 +95,8 @@ record Placements(Plan plan, ApplicationTable applications, OfferIntake intake, 
         if (present.byEndpoint().stream()
                 .noneMatch(entry ->
                         Objects.equals(entry.terms().written(), offer.terms().written()))) {
-            // The settings in the inquiry differ from those that the member last announced, so its new announcement has
-            // not arrived yet. Until it does, report the application as not served.
+            // The backend wants to know whether its application is live, but we still have only the old settings.
+            // Answer "not yet".
             return new Placement(number, Placement.State.FREE, List.of(), List.of());
         }
         List<String> notes = new ArrayList<>(refusals(member, name));
@@ -126,10 +126,9 @@ record Placements(Plan plan, ApplicationTable applications, OfferIntake intake, 
     }
 
     /**
-     * Tells a member what would happen if it removed an application.
+     * Previews the effects of removing a member's application.
      *
-     * @param removals the changes that the removal would make to the list of blocked paths, from {@link
-     *     Registry#removals}
+     * @param removals the resulting changes to the blocked paths, from {@link Registry#removals}
      */
     Placement ofRemoval(MemberSource member, MemberFacts facts, Inquiry inquiry, List<ClosedPath> removals) {
         if (!inquiry.application().isClosed()) {
@@ -166,9 +165,8 @@ record Placements(Plan plan, ApplicationTable applications, OfferIntake intake, 
             String name = inquiry.application().name();
             Announcement last = Objects.requireNonNullElse(member.announcement(), Announcement.NONE);
             List<Application> offered = new ArrayList<>(last.applications());
-            // Build the announcement that the backend would send after the change. First drop the application's
-            // existing entries. A "closed" entry is a placeholder that only blocks routes; an inquiry about such a
-            // placeholder leaves the real entries alone.
+            // Simulate the change, starting by removing the application's old entries. If the change concerns only a
+            // broken definition (isClosed), any working definition with the same name stays.
             offered.removeIf(one -> one.name().equals(name)
                     && (one.isClosed() || !inquiry.application().isClosed()));
             if (inquiry.question() == Inquiry.Question.ADDING) {
@@ -187,8 +185,9 @@ record Placements(Plan plan, ApplicationTable applications, OfferIntake intake, 
     }
 
     /**
-     * Returns whether to simulate a new lease's effect on other applications. The simulation is costly, so it runs only
-     * if the lease belongs to the operator and its routes might overlap with those of another application.
+     * An endpoint registered through the admin API may take requests away from another application. Returns whether to
+     * check for this with a dry run. Dry runs are expensive, so they are limited to the operator's endpoints with
+     * possibly overlapping routes.
      */
     static boolean needsPreview(LeasedEndpoint lease, OfferIntake intake, ApplicationTable applications) {
         String name = intake.name(lease.application(), lease.facts());
@@ -225,10 +224,9 @@ record Placements(Plan plan, ApplicationTable applications, OfferIntake intake, 
     }
 
     /**
-     * Returns a problem if an application asks for a route that it does not have yet and that another running
-     * application holds.
+     * Returns a problem if a newly requested route already belongs to another running application.
      *
-     * @param name the name of the application that asks
+     * @param name the requesting application
      */
     private Optional<Problem> holder(String name, Offer offer) {
         RouteSet routes = offer.routes();

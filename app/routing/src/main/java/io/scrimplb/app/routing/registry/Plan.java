@@ -190,10 +190,10 @@ public final class Plan {
     }
 
     /**
-     * Compares this plan with an earlier plan, and returns the changes to routing and access control.
+     * Returns the changes to routing and access control since an earlier plan.
      *
-     * @param changed the applications that the user meant to change. If any other application loses a route, that is a
-     *     side effect, which may need the user's confirmation
+     * @param changed the applications that the user is editing. Taking a route from any other application may require
+     *     confirmation
      */
     public Effects effectsSince(Plan before, Set<String> changed) {
         return RouteChanges.of(before.spec, spec, changed);
@@ -240,8 +240,8 @@ public final class Plan {
         });
         Map<String, Claims> rights = assignment.rightsByHost();
         rights.keySet().retainAll(decrypted);
-        // The result must list every host that needs a certificate, along with its owner's permissions. If no owner is
-        // recorded for a host, use permissions for just that host.
+        // Every HTTPS host must be in this map to get a certificate. Give a host with no known owner the permission for
+        // just its own name.
         decrypted.forEach(host -> rights.computeIfAbsent(host, only -> new Claims(List.of(only), List.of())));
         return Collections.unmodifiableMap(rights);
     }

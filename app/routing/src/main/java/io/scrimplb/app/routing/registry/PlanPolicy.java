@@ -3,10 +3,10 @@ package io.scrimplb.app.routing.registry;
 import io.scrimplb.app.core.certificates.TlsMaterial;
 
 /**
- * The rules and certificates needed to build a routing plan from the announced applications.
+ * The rules and certificates needed to compute the routes.
  *
- * @param limitedWait whether the load balancer has just started and is still learning who owns which routes. Tenants
- *     must wait for routes until then, so that they cannot take someone else's; see {@link Registry#LIMITED_WAIT}
+ * @param limitedWait true during a short period after startup in which tenants must wait for routes. This keeps a
+ *     tenant from taking a domain before its rightful owner has reconnected
  */
 record PlanPolicy(
         RegistryPolicy operator,

@@ -19,15 +19,12 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Computes the next routing {@link Plan} from the announced applications, the operator's policy, the previous plan and
- * a given time. It does no I/O and never modifies its arguments.
+ * Computes the next routing {@link Plan}, without I/O and without modifying its inputs.
  *
- * <p>The planner must see the changes in order, because routes are assigned first come, first served. No change may be
- * skipped: even if an application runs only briefly, its protected routes must stay blocked after it stops.
+ * <p>Call {@link #advance} for every change, and then {@link #finish} once. Never skip or reorder changes, because
+ * route ownership and protection depend on the history. For example, a route goes to the application that asked first.
  *
- * <p>An instance builds one plan and is not thread-safe. Call {@link #advance} for each change, and then call {@link
- * #finish} once to build the proxy's spec. The static {@link #plan} method uses a fresh instance, so any thread can
- * call it to preview a change.
+ * <p>An instance is not thread-safe. Any thread can preview a change with the static {@link #plan} method.
  */
 public final class Planner {
     private final @Nullable Plan previous;
@@ -77,8 +74,8 @@ public final class Planner {
     }
 
     /**
-     * Returns the plan that a different configuration would produce. At startup, a load balancer waits before it serves
-     * tenants' routes. The preview ignores that wait, and always includes them.
+     * Computes the routing plan for a proposed configuration, without applying it. Tenants normally wait briefly for
+     * their routes after startup, but the preview skips that wait.
      */
     public static Plan preview(Plan current, RegistryPolicy policy, List<StaticBackend> backends) {
         Sources sources = current.sources().withStaticBackends(backends, true);
@@ -144,8 +141,8 @@ public final class Planner {
         }
         intake().replace(sources.configuration(), name -> affected.isEmpty() || names.contains(name), Set.of());
         if (renames) {
-            // A tenant's application may be registered under a different name than it announced, depending on which
-            // hosts the tenant may claim. The new policy may change those hosts, so recompute the registered names.
+            // The new policy may change which domains a tenant may use. Recompute the application names, because they
+            // can contain the tenant's domain, as in blog@example.com.
             applications.rename(this::resubmitAll);
         } else if (affectsAll || !sources.away().isEmpty()) {
             resubmitAll();
@@ -209,18 +206,17 @@ public final class Planner {
     }
 
     /**
-     * Removes the applications of the sources whose credentials were revoked. Routes without access restrictions become
-     * free at once. Routes with restrictions, such as a login, are blocked instead, so that their requests cannot reach
-     * another application.
+     * Removes the applications of revoked sources. Public routes become free at once. Protected routes stay blocked, so
+     * that their requests cannot reach another application.
      */
     private void revoke(Sources before, Set<String> revoked) {
         List<String> names = new ArrayList<>(applications.namesOf(application -> !application.isOnlyRemembered()));
         for (String handle : revoked) {
             Source source = before.get(handle);
             applications.remove(handle, source instanceof Source.Lease);
-            // If the revoked machine was already unreachable, 'names' lacks its applications, so add them from its last
-            // announcement. Do this only for the machines we trust: a tenant could announce the name of someone else's
-            // application to get it removed.
+            // If the revoked machine was already offline, routes may still be reserved for its applications. Release
+            // those routes too. Skip tenants, because a tenant could have announced the name of someone else's
+            // application.
             if (source instanceof MemberSource member && member.isTrusted() && member.announcement() != null) {
                 member.announcement().applications().forEach(application -> names.add(application.name()));
             }
@@ -333,11 +329,9 @@ public final class Planner {
     }
 
     /**
-     * Returns whether there is no point in remembering a backend that has left the cluster.
-     *
-     * <p>Its applications may still be running. So if the backend is still needed and has TCP endpoints, it is kept
-     * until they have all been unreachable for the {@code rememberFor} period. If no application needs the backend, or
-     * it has only tunnelled UDP endpoints, the period counts from its departure instead.
+     * Returns whether to forget a backend that has left the cluster. We keep such a backend for a while, because its
+     * endpoints may still work. If an application depends on those endpoints, we normally keep the backend as long as
+     * they are reachable.
      */
     private boolean isUseless(MemberSource backend, Set<String> needed) {
         boolean leftLongAgo = isLongAgo(backend.away().since());

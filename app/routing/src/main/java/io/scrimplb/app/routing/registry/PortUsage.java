@@ -15,14 +15,11 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which protocol a listen port uses when applications request different ones: HTTP, raw TCP or TLS passthrough.
+ * Applications may want the same port for different protocols: HTTP, raw TCP or TLS passthrough. This class decides
+ * which protocol the port speaks.
  *
- * <p>Static backends have the highest priority, followed by the operator's other applications and then by tenants. A
- * tenant's route is ignored if it has been rejected. In a tie, the port keeps its current protocol, so a newcomer
- * cannot displace running applications.
- *
- * <p>A port normally has a single protocol. The exception is an HTTPS port, which can terminate TLS for some hosts and
- * pass it through for others. On such a port, the priorities above are applied to each host separately.
+ * <p>Static backends have the highest priority, followed by the operator's other applications, and then tenants. In a
+ * tie, the port keeps its current protocol. HTTPS and TLS passthrough can share a port if they use different hosts.
  */
 final class PortUsage {
     private final ListenPort port;
@@ -40,8 +37,8 @@ final class PortUsage {
     /** The application that determined this port's protocol, or null if the port is unused. */
     private @Nullable Claimant holder;
     /**
-     * A request for this port from the application that held it before a restart, or null if there is none. If the
-     * request is found to be permitted, the port switches back to that application's protocol.
+     * While an application restarts, another one may take its port for a different protocol. If the original
+     * application has come back and wants the port again, this is its claim. Otherwise, null.
      */
     private @Nullable RouteClaim returned;
 
@@ -112,9 +109,8 @@ final class PortUsage {
     }
 
     /**
-     * Chooses the port's protocol from those that the operator's applications request. Call this whenever the routes
-     * requested on the port change. Does nothing if only tenants request the port; {@code settleAmongLimited} handles
-     * that case.
+     * Chooses the port's protocol for the operator's applications. Call this whenever the port's claims change. For
+     * ports used only by tenants, see {@code settleAmongLimited}.
      */
     void settle() {
         Map<Route.Kind, Claimant> firsts = new EnumMap<>(Route.Kind.class);
@@ -129,11 +125,10 @@ final class PortUsage {
     }
 
     /**
-     * Chooses the port's protocol from those that tenants request. Does nothing if one of the operator's applications
-     * also requests the port, because the operator has priority.
+     * Lets the tenants' applications determine this port's protocol, such as HTTP or raw TCP. Does nothing if one of
+     * the operator's applications wants the port.
      *
-     * @param admitted for each kind of route, the application with the highest priority among those allowed to use the
-     *     port
+     * @param admitted for each kind of route, the eligible application with the highest priority
      */
     void settleAmongLimited(Map<Route.Kind, Claimant> admitted) {
         boolean limited = byKind.values().stream()
@@ -145,9 +140,10 @@ final class PortUsage {
     }
 
     /**
-     * Handles the return of an application that used this port before the load balancer restarted. The port and {@code
-     * host} switch back to that application's protocol, unless a higher-ranked application has claimed them in the
-     * meantime. Afterwards, call {@code settle} for both the host and the port.
+     * Gives this port back to its previous application, after that application or the load balancer has restarted.
+     * Another application may have taken the port meanwhile, but keeps it only with a higher priority.
+     *
+     * <p>The caller must then call {@code settle} for both the host and the port.
      *
      * @param claims all claims on the host in order of priority
      */
@@ -168,10 +164,7 @@ final class PortUsage {
         }
     }
 
-    /**
-     * Returns whether an application that is currently absent still has a claim on this port, and would switch the port
-     * to another protocol if it came back.
-     */
+    /** Returns whether this port is still reserved for a stopped application that used it with a different protocol. */
     boolean awaitsHolder(AbsentClaims absent) {
         return absent.holdsAgainst(this, returned == null ? use : returned.kind());
     }
@@ -219,9 +212,8 @@ final class PortUsage {
     }
 
     /**
-     * Decides between two applications that want different protocols on this port, and returns true if the first wins.
-     * The application with the higher rank wins. If the ranks are equal, the application that wants the port's current
-     * protocol wins. If neither does, the one that arrived first wins.
+     * Two applications may want the same port for different protocols, such as HTTP and raw TCP. Returns whether {@code
+     * one} wins. The operator beats a tenant; between equals, the port keeps its current protocol.
      */
     private boolean hasPriority(Claimant one, Route.Kind kind, Claimant other, Route.Kind otherKind) {
         int order = one.rank().compareTo(other.rank());
@@ -291,12 +283,10 @@ final class PortUsage {
     }
 
     /**
-     * Lets an application defined in a file win a protocol conflict against containers on the same backend. For
-     * example, if a container uses this port for raw TCP and a file requests it for HTTP, the port switches to HTTP.
-     * The file also wins if the two disagree about whether to terminate TLS for a host name or pass it through.
+     * A configuration file and a container on the same backend may want this port for different protocols. For example,
+     * one may need HTTP and the other raw TCP. This method decides in favor of the file.
      *
-     * @param absent the claims of restarting applications. They still count, so that a restart does not change the
-     *     outcome
+     * @param absent the routes of applications that are restarting, which still count in the decision
      */
     void preferFiles(FilePriority priority, Function<String, List<RouteClaim>> claimsAt, AbsentClaims absent) {
         if (isInUse() && !policy.isHttpOnly(port)) {
@@ -351,9 +341,9 @@ final class PortUsage {
     }
 
     /**
-     * Returns whether the application {@code file} must leave this port to another machine's application, which is
-     * temporarily absent. This is the case if the absent application has a claim on the port and ranks at least as high
-     * as {@code file}.
+     * Returns whether this port is reserved for another machine's application that is temporarily down.
+     *
+     * @param file the application that wants the port, defined in a configuration file
      */
     private boolean awaitsThirdParty(FilePriority priority, Claimant file, List<AbsentClaims.Entry> absent) {
         return absent.stream()

@@ -174,13 +174,10 @@ final class ProblemFinder {
     }
 
     /**
-     * Warns about risky ports that are open to everyone because they have no {@code allow} filter.
+     * Warns about risky ports that have no {@code allow} filter.
      *
-     * <p>A UDP port is risky if it can be abused for amplification attacks.
-     *
-     * <p>A raw TCP port is risky if its backend uses a tunnel. The backend then connects to the application from
-     * localhost, so the application may mistake remote clients for trusted local ones. If the port leads to a child
-     * load balancer, this warning is left to the child.
+     * <p>An open UDP port may enable amplification attacks. On a tunneled TCP port, remote clients appear to come from
+     * localhost, so the application may wrongly trust them.
      */
     void findOpenPorts(ProxySpec spec) {
         for (UpstreamSpec upstream : spec.upstreams()) {
@@ -245,9 +242,8 @@ final class ProblemFinder {
     }
 
     /**
-     * Creates the problem for an endpoint that gets no traffic because it lacks the application's protective filters.
-     * If the endpoint's version is waiting to be promoted and that would help, the problem advises running {@code
-     * scrimp promote}. Otherwise it advises {@code scrimp remove}.
+     * Explains that an endpoint gets no traffic because it lacks the application's protective filters. The problem
+     * suggests {@code scrimp promote} or {@code scrimp remove} as the fix.
      */
     private static Problem keptOut(RegisteredApplication application, Offer offer) {
         RegistryProblem reason = application
@@ -257,9 +253,8 @@ final class ProblemFinder {
                         : RegistryProblem.CONTAINER_SEEMS_OLDER)
                 .orElse(RegistryProblem.PROTECTION_DIFFERS);
         ApplicationVersion version = offer.terms().version();
-        // This endpoint is unused because its filters differ from those in force. Running "scrimp promote" on its
-        // version can fix that, but not if the filters in force come from a static backend. Suggest the command only
-        // where it would help.
+        // Suggest "scrimp promote" only if it will help. For example, it cannot replace filters that come from a
+        // statically configured backend.
         boolean promotable = application.decisiveOffer().filter(Offer::isStatic).isEmpty()
                 && !version.equals(ApplicationVersion.NONE)
                 && application.plan().keepsWaiting(version);
@@ -359,15 +354,11 @@ final class ProblemFinder {
     }
 
     /**
-     * Returns whether the operator has configured a tenant's application under its qualified name. If not, the caller
-     * warns that the settings under the plain name do not apply to it.
+     * Returns whether a tenant's application has settings under its full name. If not, the operator may have put the
+     * settings under the short name by mistake.
      *
-     * <p>If the settings under the plain name include filters, those under the qualified name count only if they
-     * include filters too. An unrelated setting must not silence the warning while the application is still
-     * unprotected.
-     *
-     * @param qualified a name such as {@code blog@example.com}
-     * @param plain the name without the tenant, such as {@code blog}
+     * @param qualified the full name, such as {@code blog@example.com}
+     * @param plain the short name, such as {@code blog}
      */
     private static boolean hasOwnSettings(SharedConfig shared, String qualified, String plain) {
         return shared.application(plain).settings().hasFilters()

@@ -55,10 +55,9 @@ final class ReachabilityChecks {
     }
 
     /**
-     * Starts tracking the {@code needed} endpoints, and forgets endpoints that are in neither set. Every tracked
-     * endpoint must be checked at least once, so none is forgotten before its first check has started.
+     * Sets the endpoints to keep track of. Any other endpoint is dropped once its first check has started.
      *
-     * @param away the endpoints of all absent backends
+     * @param away the endpoints of backends that have left the cluster
      * @param needed the endpoints to check repeatedly, because applications still depend on them
      */
     void follow(Set<InetSocketAddress> away, Set<InetSocketAddress> needed, Uptime now) {
@@ -70,8 +69,8 @@ final class ReachabilityChecks {
         checks.forEach((endpoint, check) -> {
             boolean neededNow = needed.contains(endpoint);
             if (neededNow && !check.needed && check.unreachableSince != null) {
-                // The endpoint was not probed while no application needed it, so we do not know that it stayed down.
-                // Now that it is needed again, restart the count of its downtime.
+                // We stopped checking this endpoint while no application needed it. It may have been up during that
+                // time, so measure its downtime from now.
                 check.unreachableSince = now;
             }
             check.needed = neededNow;

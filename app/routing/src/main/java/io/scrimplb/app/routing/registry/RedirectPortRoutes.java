@@ -19,18 +19,10 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
- * Builds the routes for the port that normally redirects HTTP to HTTPS. Each instance is used once.
+ * Builds the routes for the port that redirects HTTP to HTTPS. Each instance is used once.
  *
- * <p>The port needs routes because some requests are served instead of redirected:
- *
- * <ul>
- * <li>Requests for an HTTPS application that also allows HTTP by setting {@code plain-http}.
- * <li>Requests for an application configured on this very port, if {@code plain-ports} lists the port.
- * <li>Requests from a trusted proxy that has already terminated TLS.
- * </ul>
- *
- * <p>HTTPS-only applications get routes on this port too. Otherwise, a request for such an application at {@code
- * /admin} would go to a plain HTTP application at {@code /} instead of being redirected.
+ * <p>An application can opt out of the redirect with {@code plain-http}. Suppose that {@code /} opts out but {@code
+ * /admin} does not. Then {@code /admin} needs its own route here, or its requests go to the wrong application.
  */
 final class RedirectPortRoutes {
 
@@ -111,8 +103,7 @@ final class RedirectPortRoutes {
             }
         });
         elsewhere.removeAll(wanted);
-        // Report the applications for which plain-http has no effect. Skip this if plain-http is enabled in the global
-        // defaults, because every application then inherits it, whether or not it can use it.
+        // Warn if an application's plain-http setting has no effect, unless the setting comes from the global defaults.
         if (!asks(Optional.of(policy.claims().defaults().settings().filters()))) {
 
             elsewhere.forEach(name -> problems.addForSettings(
@@ -175,8 +166,8 @@ final class RedirectPortRoutes {
     }
 
     /**
-     * Returns the rights of whoever chose an application's settings. Of the backends that run the application, that is
-     * the one whose settings are in effect. If none runs it now, it is the tenants that ran it last.
+     * Returns the permissions of whoever configured the application. If the application has stopped, these are the
+     * permissions of the tenants that last ran it.
      */
     private Stream<Claims> rights(String name) {
         RegisteredApplication application = application(name);
@@ -187,12 +178,8 @@ final class RedirectPortRoutes {
     }
 
     /**
-     * Returns the owners of each host. An owner is a tenant or operator with an application on the host. A tenant may
-     * enable plain HTTP only on hosts that it owns alone.
-     *
-     * <p>If {@code shop.example.com} has no route for {@code /}, its unmatched requests fall through to {@code
-     * *.example.com}. Enabling plain HTTP on the wildcard would then affect the shop, so the shop's owners also count
-     * as owners of the wildcard.
+     * Maps each host to the owners of the applications whose requests can end up there. This is used to stop a tenant
+     * from enabling plain HTTP on a host shared with someone else.
      */
     private Map<String, Set<String>> owners() {
         Set<String> complete = new HashSet<>(passedOn());

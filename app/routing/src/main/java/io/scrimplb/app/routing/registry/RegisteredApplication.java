@@ -64,33 +64,29 @@ final class RegisteredApplication implements Cloneable {
     private Set<String> excluded = Set.of();
 
     /**
-     * The endpoints that must get no requests, for example because they lack the application's password filter. This
-     * holds even if all other endpoints are down, since using them would leave the application unprotected.
+     * Endpoints that must get no requests, even as a last resort. For example, an endpoint without the application's
+     * password filter could expose protected content.
      */
     private Rivals rivals = Rivals.NONE;
 
     /**
-     * Endpoints that were excluded for having different filters, but may serve again because an active backend has
-     * switched to those filters. They are held here until {@link ClosedPaths}, which owns the exclusion list, passes in
-     * an updated list through {@link #withRivals}.
+     * Excluded endpoints that may serve again, because an active backend has switched to the same filters. This list
+     * bridges the time until {@link ClosedPaths} removes the exclusion.
      */
     private List<Offer> adopted = List.of();
 
     private @Nullable ApplicationProtocol protocol;
     private RolloutSnapshot rollout = RolloutSnapshot.NONE;
 
-    /**
-     * True if a backend's announcement has changed since the rollout plan was computed. It is set only if that plan
-     * divides requests between versions, since it makes no difference otherwise.
-     */
+    /** Whether the traffic split between versions must be recomputed because a backend has announced a change. */
     private boolean planIsOutdated;
 
     private FilterHolders holders = FilterHolders.NONE;
     private @Nullable List<FilterSpec> lastFilters;
     private long lastSettingsBytes;
     /**
-     * A route that loses its last endpoint stays reserved for this application for a limited time. This field holds the
-     * start of that period, or null if no route is reserved.
+     * When we began to reserve routes whose endpoints have disappeared, or null if there are no such routes. Used to
+     * expire the reservation.
      */
     private @Nullable Uptime rememberedSince;
 
@@ -199,8 +195,8 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Returns a copy without the fallback endpoints of tenant backends that have left the cluster. The route claims are
-     * not updated, so a caller that adds some of these backends back does not lose their routes in between.
+     * When a backend leaves the cluster, we keep its endpoints as a fallback. Returns a copy without the fallback
+     * endpoints that belong to tenants. The routes stay in place, because the caller may add some endpoints back.
      */
     RegisteredApplication withoutRetainedTenants() {
         RegisteredApplication next = copy();
@@ -219,8 +215,8 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Returns a copy without the routes that stayed reserved after losing their last endpoint. The copy also drops the
-     * fallback endpoints, whose backends have left the cluster, provided that none of them is in use.
+     * When an application's endpoints disappear, its routes stay reserved for a while. Returns a copy in which this
+     * reservation has ended.
      */
     RegisteredApplication withoutRemembered(Context context) {
         RegisteredApplication next = copy();
@@ -285,10 +281,7 @@ final class RegisteredApplication implements Cloneable {
         return rememberedSince != null && offers.isEmpty() && retained.inUse().isEmpty();
     }
 
-    /**
-     * Returns the tenants' routes that have lost their endpoints and are being kept reserved in case the endpoints
-     * return.
-     */
+    /** Returns the routes that are reserved for a tenant in case its lost endpoints come back. */
     List<RouteClaim.Request> limitedRemembered() {
         return requests.stream()
                 .filter(request -> request.rank() == Claimant.Rank.LIMITED_REMEMBERED)
@@ -296,8 +289,8 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Returns whether the application counts as the operator's rather than a tenant's. It does if at least one of its
-     * routes was requested by a backend of the operator, even one that has since left the cluster.
+     * Returns whether the application belongs to the operator rather than a tenant. This is the case if any of its
+     * routes came from one of the operator's backends.
      */
     boolean isTrusted() {
         return requests.stream().anyMatch(request -> !request.rank().limited());
@@ -392,9 +385,9 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Returns whether the application is down because its remaining endpoints are excluded for having different
-     * filters. For example, a container with a password has stopped, and only one without a password is left. The
-     * operator can run {@code scrimp remove} to discard the old filters and let those endpoints serve.
+     * Returns whether a filter conflict has left the application with no usable endpoint. For example, a
+     * password-protected container has stopped, and only an unprotected one is left. The operator can resolve this by
+     * discarding the old filters with {@code scrimp remove}.
      */
     boolean waitsForRemoval() {
         return availableOffers().stream().noneMatch(Offer::answers)
@@ -402,14 +395,10 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Returns the list of excluded endpoints without those that may serve again. An endpoint is readmitted when any of
-     * the following happens:
+     * Readmits excluded endpoints, for example after their filters were corrected or their version was promoted.
      *
-     * <ul>
-     * <li>Its definition, which caused the exclusion, changes.
-     * <li>A backend that is serving the application adopts the excluded endpoint's definition.
-     * <li>An operator approves the endpoint's version, for example by promoting it.
-     * </ul>
+     * @param known the current exclusions
+     * @return the exclusions that remain
      */
     Rivals withoutSettled(Rivals known) {
         if (known.isEmpty()) {
@@ -421,9 +410,8 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Records the filters and creation time of the containers that currently serve the application, not counting
-     * canaries and standby versions. With this record, an older container that has different filters can be kept from
-     * taking over later.
+     * Remembers the filters and creation time of the serving containers. This keeps an older container with different
+     * filters from taking over later.
      *
      * @param decisive the endpoint that defines the application's filters
      * @return an updated copy of {@code known}
@@ -442,16 +430,8 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Adds the endpoints with outdated filters to the exclusion list, so that they cannot take over in an outage. Only
-     * endpoints whose filters differ from those of {@code decisive} are considered. Such an endpoint is outdated if it
-     * runs:
-     *
-     * <ul>
-     * <li>an older version than {@code decisive};
-     * <li>a newer version that a rollout has since replaced, as in a rollback; or
-     * <li>the same version, except when its backend is entitled to set the application's filters and is currently
-     * absent from the cluster.
-     * </ul>
+     * Excludes endpoints with outdated filters, so that they cannot take over in an outage. For example, once version 2
+     * adds a password, the unprotected version 1 must not serve as a fallback.
      *
      * @param known the existing exclusions
      * @param decisive the endpoint that defines the application's filters
@@ -461,8 +441,8 @@ final class RegisteredApplication implements Cloneable {
         for (Offer entry : entries(allOffers().stream().filter(this::isInUse).toList())) {
             ApplicationVersion version = entry.terms().version();
             int age = decisive.terms().version().compareTo(version);
-            // Just after a restart, the rollout may not yet have decided whether this endpoint's version or that of
-            // 'decisive' should serve. Until it has, do not treat this one as outdated.
+            // Right after a restart, we may not know yet which of the two versions should serve. Do not exclude either
+            // until that is decided.
             boolean undecided = isHeldBack(decisive) && isHeldBack(entry);
             boolean outdated = age == 0
                     ? offers.containsKey(entry.source()) || holders.isStranger(entry)
@@ -478,9 +458,8 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Returns whether we must guard against endpoints with conflicting filters. That is so if the application has
-     * several endpoints, counting those of backends that have left. It is also so if its only endpoint is a container,
-     * because an older container with other filters could be restarted later.
+     * Returns whether this application could have endpoints with conflicting filters. Even a single container carries
+     * that risk, because someone may restart an older container next to it.
      */
     boolean mayHaveRivals() {
         List<Offer> entries = entries(allOffers());
@@ -521,8 +500,8 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Returns a predicate that accepts a backend if at least one of its endpoints asks for the filters that are in
-     * effect for the application. Each endpoint announces its own filters, so they can differ.
+     * Returns a predicate that tests whether a backend's filters match the application's current filters. One matching
+     * endpoint on the backend is enough.
      */
     Predicate<Offer> admission() {
         return admission(decisiveOffer());
@@ -533,9 +512,8 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Returns the usable endpoints that are not on the exclusion list, ending with those of backends that have left the
-     * cluster. Their filters may still differ from the application's; {@code servingOffers} removes such endpoints as
-     * well.
+     * Returns the candidate endpoints for requests, with those of disconnected backends last. The list may include
+     * endpoints with the wrong filters; {@code servingOffers} removes those.
      */
     private List<Offer> availableOffers() {
         List<Offer> serving = new ArrayList<>();
@@ -548,9 +526,8 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Returns the endpoint whose settings apply to the whole application. One must be chosen because each endpoint
-     * announces its own settings. The choice is among the endpoints whose filters are in effect, preferring one that
-     * runs the current version.
+     * Returns the endpoint whose settings apply to the whole application. Endpoints can announce different settings,
+     * for example during a rollout. An endpoint of the current version is preferred.
      */
     Optional<Offer> decisiveOffer() {
         return decisiveAmong(candidates());
@@ -576,9 +553,8 @@ final class RegisteredApplication implements Cloneable {
             trusted.removeIf(offer -> !offer.answers());
         }
         if (!trusted.stream().allMatch(Offer::isChild)) {
-            // If the application has ordinary backends, do not take its settings from a child load balancer. A child
-            // applies its filters itself instead of asking us to, so with its settings, requests to the ordinary
-            // backends could go unfiltered.
+            // Avoid taking the settings from a child load balancer, which does not announce its filters. Copying its
+            // settings could remove a password check from the application's other backends.
             trusted.removeIf(Offer::isChild);
         }
         if (plan().versions().size() > 1 && !trusted.stream().allMatch(this::isHeldBack)) {
@@ -593,9 +569,8 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Returns whether a backend is not serving the application now, but may resume. Either it still announces the
-     * application but has no running endpoint, or it has left the cluster and we still remember its endpoints without
-     * using them.
+     * Returns whether a backend has stopped serving the application but may come back. Examples are a stopped container
+     * and a backend that recently left the cluster.
      */
     private boolean mayReturn(String source) {
         Offer offer = offers.get(source);
@@ -641,8 +616,8 @@ final class RegisteredApplication implements Cloneable {
     RegisteredApplication withVersionsPlanned(RolloutSnapshot latest, RolloutInput input, Context context) {
         RegisteredApplication next = copy();
         next.planVersions(latest, input, context);
-        // Return this instance if nothing changed. Any change other than to the rollout goes through settle(), which
-        // discards plannedVersions, so the same list instance means that there was no such change.
+        // Return this instance if nothing changed. Comparing these two fields is enough, because every other change
+        // replaces plannedVersions.
         return next.plannedVersions == plannedVersions && next.rollout.equals(rollout) ? this : next;
     }
 
@@ -659,8 +634,8 @@ final class RegisteredApplication implements Cloneable {
         }
         List<OfferedVersion> versions = plannedVersions == null ? offeredVersions() : plannedVersions;
         rollout = latest.withVersions(versions, input);
-        // Apply the new rollout plan to the routes and endpoints. This can bring fallback endpoints into use, which are
-        // kept from backends that have left the cluster. If that changes the set of available versions, plan again.
+        // Changing how traffic is split between versions can change which endpoints are in use. If the list of
+        // available versions changes as a result, recompute the split.
         if (!plan().equals(before) || !retained.isEmpty() || planIsOutdated) {
             planIsOutdated = false;
             settle(context);
@@ -682,8 +657,7 @@ final class RegisteredApplication implements Cloneable {
                 .max(Comparator.comparing(offer -> offer.terms().version()))
                 .map(RegisteredApplication::rolloutSettings)
                 .orElse(RolloutSettings.DEFAULT);
-        // Include the endpoints that get no requests because their filters differ from the application's. The operator
-        // can admit them by promoting their version, which is possible only if it is listed.
+        // Also list the versions that are excluded for having different filters, so that the operator can promote them.
         Stream<Offer> keptOut = offers.values().stream()
                 .filter(offer -> speaksTheProtocol(offer) && !isExcluded(offer))
                 .flatMap(offer ->
@@ -748,8 +722,8 @@ final class RegisteredApplication implements Cloneable {
                 .filter(admitted.and(offer -> !isKeptOut(offer)))
                 .toList());
         if (present.isEmpty() && away.isEmpty() && !inUse.isEmpty()) {
-            // The application has backends, but the rollout has not yet released any of their versions for traffic.
-            // Keep its previous routes reserved, so that requests get a 503 instead of going to another application.
+            // No version is allowed to serve traffic yet. Keep the routes reserved, so that requests get a 503 instead
+            // of reaching another application.
             remembered(rank -> true).stream()
                     .filter(request ->
                             inUse.stream().allMatch(offer -> request.routes().isAllowedBy(offer.rights())))
@@ -780,11 +754,8 @@ final class RegisteredApplication implements Cloneable {
     }
 
     /**
-     * Returns the backends whose routes should be active. A backend is left out while its version waits for a rollout,
-     * because requests for any new routes would go to the old version, which cannot serve them.
-     *
-     * <p>If the rollout plan predates the latest announcement, routes that are already active stay active. Releasing
-     * one by mistake, even briefly, would let another application claim it.
+     * Returns the backends whose routes should be active. For example, version 2 may add {@code /api} but still be
+     * waiting for its rollout. That route must stay inactive, because its requests can only go to version 1 for now.
      */
     private List<Offer> serving(List<Offer> among) {
         return plan().split().groups().isEmpty()

@@ -47,13 +47,11 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Registry {
     /**
-     * Maximum time for which tenants (members with join tokens) are denied routes after a load balancer starts. The
-     * load balancer first has to learn who owns which routes, or a tenant could take someone else's route by announcing
-     * first.
+     * After startup, tenants wait up to five seconds for their routes. This keeps a tenant from taking someone else's
+     * route by announcing first.
      *
-     * <p>The time counts from the first cluster view. If that view contains backends, the wait ends early once all
-     * backends have announced their applications. If it contains none, they may still be joining, so the wait lasts the
-     * full time.
+     * <p>The wait starts with the first cluster view, and can end early once all backends have announced their
+     * applications.
      */
     static final Duration LIMITED_WAIT = Duration.ofSeconds(5);
 
@@ -87,8 +85,7 @@ public final class Registry {
     private boolean viewed;
     private boolean backendsInFirstView;
     /**
-     * After startup, tenants' routes are held back until it is clear who owns which routes. This is the deadline for
-     * that wait, or empty if the wait is not in progress.
+     * At startup, tenants wait for their routes until this deadline at the latest. Empty when no wait is in progress.
      */
     private Optional<Uptime> limitedWaitEnd = Optional.empty();
 
@@ -144,8 +141,8 @@ public final class Registry {
     }
 
     private void reportClaims(Plan next) {
-        // During startup, tenants have to wait before they are given routes. Do not report the claims while any tenant
-        // is waiting, because the plan does not yet show which tenant owns each port.
+        // Tell the listener to save who owns each route. Just after startup, wait until the tenants have their routes,
+        // so that we do not save an incomplete list.
         if (claimsListener != null
                 && next.routes() != reportedRoutes
                 && !(next.policy().limitedWait() && applications().claims().hasLimitedClaims())) {
@@ -255,9 +252,8 @@ public final class Registry {
     }
 
     /**
-     * Computes which routes to unblock after a member has deliberately removed an application. When an application
-     * disappears, its protected routes are blocked and answer 503, so that requests cannot fall through to an
-     * unprotected application. A deliberate removal ends that precaution.
+     * Computes the changes that free an application's URLs after a member has removed it on purpose. A protected
+     * application's URLs otherwise keep answering 503, as they do after a crash.
      *
      * @param application the application, or a placeholder with its name; see {@link Inquiry.Question#REOPENING}
      * @return the changes to pass to {@link #mergeClosedPaths}, or empty if the member has not sent an announcement yet
@@ -280,9 +276,9 @@ public final class Registry {
                         name -> byName && applications.waitsForRemoval(name),
                         clock.instant()));
         if (!byName) {
-            // Each removal unblocks a protected route. This backend is withdrawing only its own endpoint, so it must
-            // not unblock routes that others may still need. Keep a route blocked if it was announced by a backend with
-            // different permissions, or if another backend of the application is temporarily absent.
+            // Removing an application from one backend must not expose URLs that other backends still need protected.
+            // So keep the entries of other owners, and those of applications with a disconnected backend that may
+            // return.
             removals.removeIf(entry -> !entry.rights().equals(rights)
                     || Optional.ofNullable(applications.applications().get(entry.name()))
                             .filter(shared -> !shared.retained().isEmpty())
@@ -292,8 +288,10 @@ public final class Registry {
     }
 
     /**
-     * Merges entries into the list of routes that answer 503 while their application is missing, instead of falling
-     * through to another application. If two entries conflict, the newer one wins.
+     * Merges entries into the list of protected routes, keeping the newer entry in a conflict.
+     *
+     * <p>Suppose that the application behind a protected {@code /admin} stops. The list makes that path answer 503
+     * instead of falling through to an unprotected {@code /}.
      *
      * @param entries entries from disk, from another load balancer, or from {@link #removals}
      */
@@ -302,9 +300,8 @@ public final class Registry {
     }
 
     /**
-     * Derives the list of routes to block (see {@code closedPaths}) from the announcements of the saved {@code
-     * backends}, without restoring any endpoints. The list is normally read from disk, but older releases did not save
-     * it. Call this after {@link #policy} and before the first announcement.
+     * Rebuilds the list of protected routes from the saved backends, because older releases did not save that list. No
+     * endpoints are restored. Call this after {@link #policy} and before the first announcement.
      */
     public void closePathsOf(List<SavedBackend> backends) {
         backends.forEach(currentPlanner().intake()::closePathsOf);
@@ -312,9 +309,8 @@ public final class Registry {
     }
 
     /**
-     * Returns the routes that must answer 503 whenever the access-protected application that serves them is gone.
-     * Otherwise, a request for {@code /admin} could fall through to an unprotected application at {@code /}. The list
-     * is saved to disk and announced to parent load balancers.
+     * Returns the protected routes, which answer 503 while their application is gone. This keeps {@code /admin} from
+     * falling through to an unprotected {@code /}. The list is saved to disk and announced to parent load balancers.
      */
     public List<ClosedPath> closedPaths() {
         return applications().closed().all();
@@ -359,10 +355,11 @@ public final class Registry {
     }
 
     /**
-     * Restores the leased applications of a previous run. Must be called before the first cluster view.
+     * Restores the applications that were registered through the admin API before a restart. Call this before passing
+     * in the first list of cluster members.
      *
-     * <p>After a start, tenants normally have to wait for their routes, because it is not yet known who owns which
-     * route. Restored leases supply that information, so the wait is skipped.
+     * <p>After a restart, tenants' routes are normally delayed to give the previous owners time to reconnect. A
+     * non-empty list turns this delay off.
      */
     public void restoreLeased(List<LeasedEndpoint> applications) {
         applications.forEach(this::leased);
@@ -380,8 +377,7 @@ public final class Registry {
     }
 
     /**
-     * Removes all endpoints whose credential is no longer valid, and rejects that credential from now on. If this
-     * leaves a protected route without an application, the route is blocked rather than released; see {@link
+     * Removes and rejects all endpoints with invalid credentials. Their protected routes stay blocked; see {@link
      * ClosedPaths}. Call this whenever the set of valid credentials changes.
      *
      * @param check tests whether a credential is valid
@@ -423,9 +419,8 @@ public final class Registry {
     }
 
     /**
-     * Replaces the operator's policy and revalidates the affected applications. Two parts of the old policy remain in
-     * force regardless of {@code next}: the retention settings are kept, and endpoints that were forbidden stay
-     * forbidden.
+     * Replaces the operator's policy and revalidates the affected applications. The retention settings stay unchanged,
+     * and forbidden endpoints stay forbidden.
      */
     public boolean policy(RegistryPolicy next) {
         return update(planner.policy().with(next));
@@ -472,9 +467,8 @@ public final class Registry {
         return sources().away().stream()
                 .filter(known -> inUse.contains(known.handle()))
                 .flatMap(known -> known.saved(now).stream())
-                // Omit backends that are configured to use a tunnel. An absent backend has no tunnel to the recipient
-                // of this list, so the recipient would connect directly. That connection might cross the Internet, even
-                // if ours stays on a private network.
+                // This list goes to another load balancer, which cannot use our tunnels. Leave out tunnelled backends,
+                // so that it does not try to reach them directly over the Internet.
                 .filter(saved -> saved.announcement().tunnel() == TunnelMode.OFF)
                 .map(Registry::forOtherHosts)
                 .toList();
@@ -529,8 +523,8 @@ public final class Registry {
         Moment now = plan().time();
         return sources()
                 .members()
-                // For a while after startup, tenants are not given routes. Do not save their backends during that time.
-                // The next run would assume that the saved routes had been granted, and would serve them.
+                // Saved routes are treated as approved after a restart. So do not save tenants' backends during
+                // startup, while their routes are still awaiting approval.
                 .filter(known -> known.isTrusted() || limitedWaitEnd.isEmpty())
                 .sorted(Comparator.comparingInt(this::turnInNextRun))
                 .flatMap(known -> known.saved(now).stream())
@@ -538,9 +532,8 @@ public final class Registry {
     }
 
     /**
-     * Returns the sort key for restoring a backend after a restart; lower keys come first. The order matters because a
-     * route goes to the first tenant that requests it. A tenant whose request for a route was rejected is therefore
-     * restored last, so that it cannot take the route from the current owner.
+     * Returns a sort key for restoring backends after a restart, lowest first. When two tenants want the same route,
+     * the first to ask gets it. A tenant that was refused must therefore be restored after the route's owner.
      */
     private int turnInNextRun(MemberSource known) {
         if (known.isTrusted()) {
@@ -639,9 +632,8 @@ public final class Registry {
     }
 
     /**
-     * Returns whether tenants' routes are still being held back after startup, while this load balancer learns who owns
-     * which routes. The wait ends when all backends have announced their applications, or after a timeout. Members that
-     * join later do not restart it.
+     * Returns whether tenants must still wait for their routes after startup. This one-time wait lets the load balancer
+     * learn who owns which routes.
      */
     private boolean limitedMembersWait() {
         boolean allAnnounced = backendsInFirstView && settled();

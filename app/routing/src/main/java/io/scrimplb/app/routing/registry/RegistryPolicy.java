@@ -68,14 +68,13 @@ public record RegistryPolicy(
     }
 
     /**
-     * How long applications and backends are remembered after they leave the cluster. A backend's applications may keep
-     * running after it has left, so they can still be sent requests.
+     * How long to remember backends that have left the cluster. Their applications may still be running and able to
+     * serve requests.
      *
-     * @param rememberFor how long an application without endpoints keeps its routes, so that clients get 503 instead of
-     *     404. Also, how long a departed backend is kept once its endpoints are unreachable
-     * @param away how long to keep using a backend that left unexpectedly, provided that its endpoints stay reachable
-     *     and it has no replacement
-     * @param restart how long to keep a backend that announced its shutdown; long enough for a restart
+     * @param rememberFor how long to keep unreachable backends and applications without endpoints. Meanwhile, clients
+     *     get 503 instead of 404
+     * @param away how long to keep using reachable endpoints after their backend leaves unexpectedly
+     * @param restart how long to wait for a backend to return after a clean shutdown
      */
     public record Retention(Duration rememberFor, Duration away, Duration restart) {
         public static Retention defaults() {

@@ -82,8 +82,7 @@ public record RegistryStatus(
     }
 
     /**
-     * Returns whether this load balancer appears to be cut off from its backends. This is assumed if it has lost
-     * contact with at least one cluster member and no longer has any endpoint that a backend announced.
+     * Returns whether this load balancer seems isolated: a member is unreachable, and no announced endpoints remain.
      */
     public boolean isCutOff() {
         return !hasAnnouncedEndpoints()

@@ -9,9 +9,8 @@ import java.util.Optional;
 /** Prevents applications from claiming the ports that the load balancer needs for its name server and for HTTP/3. */
 record ReservedPorts(ClaimTable claims, RegistryPolicy policy) {
     /**
-     * Returns why a port is reserved and thus unavailable to TCP or UDP applications, or empty if it is not. HTTP/3
-     * reserves the UDP port with the same number as each HTTPS port, so the protocols of the TCP ports must be decided
-     * before this call.
+     * Returns why a port is reserved, or empty if applications may use it. Assign the TCP ports first, because each
+     * HTTPS port also reserves a UDP port for HTTP/3.
      */
     Optional<Obstacle> reason(ListenPort port) {
         if (policy.forwarding()
@@ -30,9 +29,8 @@ record ReservedPorts(ClaimTable claims, RegistryPolicy policy) {
     }
 
     /**
-     * Checks whether a tenant's HTTPS route must be refused because of a UDP application. If HTTP/3 is enabled, serving
-     * HTTPS on a TCP port also occupies the UDP port with the same number. The route is refused if an application with
-     * higher priority has claimed that UDP port.
+     * Refuses a tenant's HTTPS route if HTTP/3 conflicts with a higher-priority UDP application. For example, HTTPS on
+     * port 8443 also needs UDP port 8443.
      *
      * @return the reason for the refusal, or empty if the route is allowed
      */

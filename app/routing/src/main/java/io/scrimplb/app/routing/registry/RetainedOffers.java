@@ -11,24 +11,20 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * Keeps an application's endpoints after their backends have left the cluster. Immutable.
+ * When the Scrimp process on a backend crashes or restarts, the application there usually keeps running. This record
+ * lets us keep sending requests to that application. Immutable.
  *
- * <p>A backend is only the Scrimp process that announces an application. When it crashes, restarts or loses contact,
- * the application itself usually keeps running. Its endpoints therefore stay in use until another backend replaces
- * them. Canaries and standby versions do not count as replacements.
- *
- * @param all the last announcement of each departed backend, oldest first
- * @param needed the announcements that have not been replaced yet: either all of them or none
- * @param inUse those in {@code needed} that are reachable, and so get requests
- * @param end when the endpoints will stop getting requests; empty until a replacement appears
+ * @param all the last announcement of each backend that has left the cluster, oldest first
+ * @param needed the backends that we still rely on. Empty once other backends have taken over the traffic
+ * @param inUse those in {@code needed} that are reachable
+ * @param end when to stop using them; empty until a replacement appears
  */
 record RetainedOffers(List<Offer> all, List<Offer> needed, List<Offer> inUse, Optional<Uptime> end) {
     static final RetainedOffers NONE = new RetainedOffers(List.of(), List.of(), List.of(), Optional.empty());
 
     /**
-     * A backend that drops out of the cluster may still be running, so its endpoints can stay in use until a
-     * replacement appears. This is how long they stay in use after that. Without the overlap, the first backend to
-     * rejoin after an outage would get the entire load.
+     * After a cluster outage, backends rejoin one by one, and the first must not get the entire load. We therefore keep
+     * using the missing backends' endpoints for three more seconds.
      */
     static final Duration OVERLAP = Duration.ofSeconds(3);
 
@@ -58,9 +54,8 @@ record RetainedOffers(List<Offer> all, List<Offer> needed, List<Offer> inUse, Op
     }
 
     /**
-     * Returns a copy in which the endpoints of departed backends get no more requests, now that other backends have
-     * replaced them. They may still be running, so they are remembered as a fallback in case the replacements leave
-     * too.
+     * Returns a copy that stops sending requests to backends that have left the cluster. The copy still remembers these
+     * backends as a fallback.
      */
     RetainedOffers inReserve() {
         return new RetainedOffers(all, List.of(), List.of(), Optional.empty());
@@ -81,9 +76,8 @@ record RetainedOffers(List<Offer> all, List<Offer> needed, List<Offer> inUse, Op
         List<Offer> successors = present.stream().filter(heldBack.negate()).toList();
         Set<InetSocketAddress> known = new HashSet<>();
         present.forEach(offer -> known.addAll(offer.endpoints()));
-        // Forget a departed backend if a current backend now uses its address. Also forget it if the current backends'
-        // join tokens do not match its rights or routes. Its routes lead to all of the application's endpoints, so
-        // keeping them could send a current backend requests that its token does not allow.
+        // Forget a departed backend once another backend has its address. Also forget it if its replacement has
+        // different permissions. Otherwise, the replacement could inherit routes that its own token forbids.
         List<Offer> valid = all.stream()
                 .filter(offer -> Collections.disjoint(known, offer.endpoints())
                         && present.stream().allMatch(other -> offer.routes().isAllowedBy(other.rights()))

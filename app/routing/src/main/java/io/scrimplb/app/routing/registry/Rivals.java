@@ -18,18 +18,15 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Lists the applications and endpoints that must not take over when an access-protected application stops. Immutable.
+ * Keeps a protected URL from becoming public when its application stops. Immutable, and saved across restarts.
  *
- * <p>Suppose that application A serves {@code /admin} with a password, and application B requests the same route
- * without one. If A stops, the route is blocked until A's replacement is deployed; see {@link ClosedPath}. Listing B
- * here ensures that B is not mistaken for the replacement. The list survives restarts.
+ * <p>Suppose that application A serves {@code /admin} with a password, and B also wants {@code /admin} but has none.
+ * This record remembers B, so that B does not get the requests if A crashes.
  *
- * @param waiting the competitors that must not take over. These are other applications, such as B, and endpoints that
- *     use A's name but have conflicting filters or belong to another tenant
- * @param earlier the applications that are exempt from the block, because they belong to other tenants and claimed a
- *     route before A did
- * @param containers for each {@linkplain Claims#tenant tenant}, the filters and creation time of its newest container
- *     that runs A. That tenant's older containers get no requests if their filters differ
+ * @param waiting the applications and endpoints that must not take over, such as B
+ * @param earlier other tenants' applications that may take over, because they had the route before A
+ * @param containers for each tenant, the filters and creation time of A's newest container. Older containers with
+ *     different filters get no requests
  */
 public record Rivals(
         @JsonInclude(NON_DEFAULT) List<Rival> waiting,
@@ -85,18 +82,13 @@ public record Rivals(
     }
 
     /**
-     * Identifies an endpoint that is excluded from an application's traffic. Either it belongs to a different tenant
-     * than the application, or its filters conflict with those of the active endpoint, whose settings are in effect.
+     * Identifies an endpoint that must get no traffic, for example because it lacks the application's password filter.
      *
-     * <p>An exclusion for conflicting filters ends when the active endpoint switches to the excluded endpoint's routes
-     * and settings, or when an operator promotes the excluded endpoint's version.
-     *
-     * @param definition the excluded endpoint's {@link Offer#definitionHash}
-     * @param endpoints the excluded endpoint's {@link Offer#endpointsHash}
-     * @param inForce the active endpoint's {@code endpointsHash} when the exclusion began, or empty if the reason is a
-     *     different tenant
-     * @param decidedAt the value of {@link RolloutState#decidedAt} when the exclusion began; only later promotions
-     *     count
+     * @param definition a hash of the excluded endpoint's definition
+     * @param endpoints the {@link Offer#endpointsHash} of the excluded endpoint
+     * @param inForce the {@code endpointsHash} of the endpoint that we used instead. Empty if the reason for the
+     *     exclusion is a different tenant
+     * @param decidedAt when the operator had last made a rollout decision, such as a promotion
      */
     private record Mark(String definition, String endpoints, String inForce, long decidedAt, String source)
             implements Rival {
@@ -141,27 +133,24 @@ public record Rivals(
                 latest);
     }
 
-    /**
-     * Returns true if this object cannot exclude anything from traffic: it lists no competing applications or
-     * endpoints, and no filters that containers are required to have.
-     */
+    /** Returns true if no application, endpoint or container is excluded from traffic. */
     boolean isEmpty() {
         return waiting.isEmpty() && containers.isEmpty();
     }
 
     /**
-     * Returns a copy that includes {@code other}'s records of which filters each tenant's containers use. If both
-     * objects have a record for the same tenant, the newer one wins.
+     * Returns a copy that also includes what {@code other} knows about each tenant's container filters. Where the two
+     * disagree, the newer information wins.
      */
     Rivals withContainersOf(Rivals other) {
         return and(new Rivals(List.of(), List.of(), other.containers));
     }
 
     /**
-     * Returns a copy that records which filters the application's current containers declare. An older container that
-     * declares different filters then gets no requests, so that it cannot bring back outdated access rules.
+     * Returns a copy that records the current containers' filters, so that older containers cannot bring back outdated
+     * access rules.
      *
-     * @param owner the tenant or operator that runs the containers. Nobody else's containers are affected
+     * @param owner the tenant or operator whose containers are affected
      * @param present the filters, and the creation time of the newest container
      */
     Rivals withInForce(Claims owner, ContainerProtection present) {
@@ -211,13 +200,11 @@ public record Rivals(
     }
 
     /**
-     * Returns a copy that excludes an endpoint from traffic because its filters differ from those in effect for the
-     * application.
+     * Returns a copy of this object that also excludes {@code rival} from traffic.
      *
-     * @param rival the endpoint to exclude
-     * @param inForce the endpoint whose filters are in effect
-     * @param decidedAt the time of the operator's latest rollout decision. The operator can lift the exclusion by
-     *     promoting the endpoint's version, but only a promotion after this time counts
+     * @param rival an endpoint with conflicting filters, for example one that lacks the application's password
+     * @param inForce the endpoint that currently determines the application's filters
+     * @param decidedAt when the operator last made a rollout decision. A later promotion can end the exclusion
      */
     Rivals withWaiting(Offer rival, Offer inForce, long decidedAt) {
         boolean hasRoom = marksOf(rival).count() < MAX_MARKS_PER_DEFINITION;
@@ -246,9 +233,8 @@ public record Rivals(
     }
 
     /**
-     * If the endpoint is excluded from traffic, returns the time of the operator's last rollout decision before the
-     * exclusion ({@link RolloutState#decidedAt}). Otherwise returns empty. The operator can readmit the endpoint, for
-     * example by promoting its version, but only a decision after the returned time counts.
+     * An operator can put an excluded endpoint back into service by promoting its version. Returns the time after which
+     * a promotion counts for this purpose, or empty if the endpoint is not excluded.
      */
     OptionalLong leftOutAfter(Offer entry) {
         Optional<ContainerProtection> newer = newerThan(entry);
@@ -261,9 +247,8 @@ public record Rivals(
     }
 
     /**
-     * Returns a copy in which endpoints excluded for conflicting filters get traffic again, if the operator has since
-     * approved their version with a command such as {@code scrimp promote}. Approval has no effect on endpoints that
-     * were excluded for belonging to another tenant.
+     * Returns a copy that readmits endpoints approved by the operator, for example with {@code scrimp promote}. Another
+     * tenant's endpoints stay excluded.
      *
      * @param entries the application's endpoints
      */
@@ -283,9 +268,8 @@ public record Rivals(
     }
 
     /**
-     * Returns whether {@code offer} comes from an active endpoint that has switched to the definition of an excluded
-     * one. Suppose that endpoint B gets no traffic because its filters differ from those of the active endpoint A. If A
-     * then switches to B's filters, those filters are evidently intended, and B need no longer be excluded.
+     * Returns whether the active endpoint has switched to the same settings as an endpoint that we excluded. Such a
+     * switch shows that the settings are intended, so the exclusion can end.
      */
     private boolean isAdoptedBy(Offer offer) {
         return !offer.endpoints().isEmpty()

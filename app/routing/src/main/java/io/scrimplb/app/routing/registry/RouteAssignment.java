@@ -25,16 +25,12 @@ import java.util.function.BinaryOperator;
 import java.util.stream.Stream;
 
 /**
- * Assigns hosts and paths to applications, resolving conflicts by priority.
+ * Decides which application serves each host and path.
  *
- * <p>Each tenant has a token that lists the domains it may use. Among tenants, a host belongs to the one whose token
- * names it most specifically. Other tenants cannot use any path or port on that host, because they would receive the
- * host's cookies.
+ * <p>Two owners may want the same host. The one with the more specific domain wins; for example, a token for {@code
+ * shop.example.com} beats one for {@code *.example.com}. The operator wins a tie.
  *
- * <p>A route of the operator excludes a tenant if its host is at least as specific as the tenant's domain. If the
- * operator serves {@code shop.example.com}, a tenant with a token for {@code *.example.com} cannot use any path on that
- * host. Conversely, if the operator serves {@code *.example.com}, a tenant with a token for {@code shop.example.com}
- * gets that host.
+ * <p>A losing tenant is excluded from the whole host, because browsers share cookies across paths and ports.
  */
 final class RouteAssignment {
     /**
@@ -159,9 +155,8 @@ final class RouteAssignment {
     }
 
     /**
-     * Routes the web console's host name to the console on the default port, if this load balancer serves the console.
-     * Everywhere else the name is blocked, so that an application with a wildcard route cannot receive requests meant
-     * for the console.
+     * Reserves the console's host name on every port, so that wildcard routes cannot capture console requests. If
+     * enabled, the console is served on the default port.
      */
     private void routeConsole(String host, ClaimPolicy policy) {
         int own = policy.servesConsole() ? policy.defaultListenPort() : -1;
@@ -247,9 +242,8 @@ final class RouteAssignment {
     }
 
     /**
-     * Maps each host for which this load balancer terminates TLS to the permissions of its owner. The owner is the
-     * operator, whose permissions are unlimited, if one of the operator's applications serves any path on the host.
-     * Otherwise it is the tenant that serves the host.
+     * Maps each host for which we terminate TLS to the permissions of its owner. If both the operator and a tenant have
+     * applications on a host, the operator is the owner.
      */
     Map<String, Claims> rightsByHost() {
         Map<String, Claims> rights = new HashMap<>();
@@ -260,10 +254,8 @@ final class RouteAssignment {
     }
 
     /**
-     * Chooses a protocol for each port that is used only by tenants, based on their routes that have not been rejected.
-     *
-     * <p>If tenants want different protocols on a port, those whose tokens list the port explicitly come first. If they
-     * also disagree, HTTP and TLS win over raw TCP, which would take the whole port for one application.
+     * Chooses a protocol for each port that only tenants use. A tenant whose token explicitly lists the port has
+     * priority. In a tie, HTTP and TLS beat raw TCP, because they let applications share the port.
      */
     private void settlePorts() {
         Map<ListenPort, List<RouteClaim>> admitted = new HashMap<>();
@@ -308,9 +300,8 @@ final class RouteAssignment {
         List<RouteClaim> admitted =
                 onHost.stream().filter(claim -> refusal(host, claim).isEmpty()).toList();
         if (admitted.size() < onHost.size() && !limitedWait) {
-            // Whether to terminate TLS for the host was decided from all route claims, but some have now been rejected.
-            // Decide again from the rest. Do not do so while limitedWait is set: just after startup, all tenants'
-            // claims are rejected, but only temporarily.
+            // Choose again between TLS termination and passthrough, considering only the applications that are allowed
+            // on this host. A rejected application must not influence that choice.
             onHost.stream().map(claims::port).distinct().forEach(port -> port.settle(host, admitted));
         }
         for (RouteClaim claim : onHost) {
@@ -335,12 +326,8 @@ final class RouteAssignment {
     }
 
     /**
-     * Adds 404 routes that shield a host from other tenants' wildcard routes. Suppose that {@code shop.example.com} has
-     * a route only for {@code /api}. Without the 404 routes, its other paths would go to whoever serves {@code
-     * *.example.com}.
-     *
-     * <p>The host is shielded even on ports that only the wildcard route uses. Browsers send a host's cookies to all
-     * ports, so the other tenant could otherwise collect them there.
+     * Adds 404 routes so that requests for {@code shop.example.com} cannot fall through to another tenant's {@code
+     * *.example.com}. This covers all ports, because browsers send a host's cookies to every port.
      */
     private void blockWildcards(String host, List<RouteClaim> held) {
         if (limitedWildcards.isEmpty()) {
@@ -368,9 +355,7 @@ final class RouteAssignment {
                         && other.paths().contains("/")
                         && claims.port(other).forwards(other.kind(), above)
                         && refusal(above, other).isEmpty()) {
-                    // A 404 route keeps the host's requests away from wildcard routes that must not serve it. This port
-                    // needs none: the current wildcard route may serve the host and matches every path, so no request
-                    // falls through to a broader wildcard.
+                    // This wildcard legitimately serves all of the host's paths, so the port needs no 404 route.
                     settled.add(other.port());
                 }
             }
@@ -415,9 +400,8 @@ final class RouteAssignment {
     }
 
     /**
-     * Returns the paths that are not reserved for a different application. When a password-protected application stops,
-     * its path, such as {@code /admin}, stays reserved so that it is not served without the password. See {@link
-     * Rivals}.
+     * Filters out paths reserved for another application. For example, a password-protected {@code /admin} stays
+     * reserved after its application stops. See {@link Rivals}.
      */
     private List<String> withoutClosed(String host, RouteClaim claim, List<String> paths, List<RouteClaim> admitted) {
         Set<ClosedPaths.Key> entries = obstacles.get(claim.claimant().application());
@@ -570,11 +554,8 @@ final class RouteAssignment {
     }
 
     /**
-     * Returns whether a tenant must give up {@code host} to a competitor. This depends on how specific the domain in
-     * the tenant's token is; {@code shop.example.com} is more specific than {@code *.example.com}.
-     *
-     * <p>If the competitor is another tenant, it wins if its own token names a more specific domain. If it is the
-     * operator, it wins if the host in its route is at least as specific.
+     * Returns whether a tenant must give up {@code host} to a competitor. The more specific domain wins; for example,
+     * {@code shop.example.com} beats {@code *.example.com}. The operator wins a tie.
      *
      * @param claim the tenant's requested routes
      * @param other the competitor's requested routes
@@ -591,8 +572,8 @@ final class RouteAssignment {
     }
 
     /**
-     * Explains why a tenant's application, such as {@code blog@example.com}, was denied a route that is held by the
-     * operator's application of the same name, {@code blog}. Returns empty if any other application holds the route.
+     * A tenant's "blog" may want a route that belongs to the operator's "blog". Returns an error that explains this
+     * confusing case, or empty if the names differ.
      *
      * @param holder the name of the application that holds the route
      */

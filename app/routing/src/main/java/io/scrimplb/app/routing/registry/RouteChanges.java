@@ -70,10 +70,10 @@ public final class RouteChanges {
     }
 
     /**
-     * Describes what clients would notice if the spec {@code next} replaced {@code old}.
+     * Describes how replacing {@code old} with {@code next} affects clients.
      *
-     * @param changed the applications that the user is editing. If one of them loses a route, that is taken to be
-     *     intended. If any other application does, the loss may be flagged for the user to confirm
+     * @param changed the applications that the user is editing. Taking a route from any other application may require
+     *     confirmation
      */
     static Effects of(ProxySpec old, ProxySpec next, Set<String> changed) {
         if (!old.listeners().equals(next.listeners())
@@ -143,9 +143,7 @@ public final class RouteChanges {
             if (!old.get().url().equals(next.get().url())) {
                 add(gains, called(next.get()) + " is served at ", next.get().url(), "");
                 if (old.get().port().equals(next.get().port())) {
-                    // A different URL on the same port means that the port has switched protocols, for example from
-                    // HTTP to HTTPS. Nothing answers the old protocol there, not even with a redirect, so report the
-                    // old URL as lost.
+                    // The port has switched protocols, for example from HTTP to HTTPS, so the old URL stops working.
                     add(
                             losses,
                             called(old.get()) + " is no longer served at ",
@@ -181,9 +179,8 @@ public final class RouteChanges {
         Set<String> dropped = kinds(before.get(old.application()), Set.of(host));
         dropped.removeAll(kinds(after.get(next.get().application()), Set.of(host)));
         boolean exposes = !dropped.isEmpty() && !old.byDefault();
-        // Ask the user to confirm if the URL loses its access protection, or is taken from an application that the user
-        // is not editing. The latter does not apply if that application matched the URL only through a shorter prefix:
-        // it is normal to add an application at "/api" while another serves "/".
+        // Ask for confirmation before exposing a protected URL or taking over another application's route. Adding
+        // "/api" beside an existing "/" is not a takeover.
         add(
                 (taken && !old.byShorterPath()) || exposes ? toConfirm : losses,
                 loser + " loses ",

@@ -20,8 +20,8 @@ record RouteClaim(int port, Route.Kind kind, List<String> paths, Claimant claima
     }
 
     /**
-     * Returns whether {@code other} is for the same port, and its claimant has the same priority class and permissions.
-     * If two such claims conflict, the one that was made first wins.
+     * Returns whether two applications compete for routes on equal terms: same port, same priority and same
+     * permissions. In that case, whichever asked first wins.
      */
     boolean isPeerOf(RouteClaim other) {
         return listenPort().equals(other.listenPort())

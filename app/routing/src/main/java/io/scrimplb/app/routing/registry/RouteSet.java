@@ -84,9 +84,8 @@ final class RouteSet {
     }
 
     /**
-     * Returns the union of two route sets, or empty if one route set cannot represent it. A route set combines each of
-     * its hosts with each of its paths, so the two must have either the same hosts or the same paths, as well as the
-     * same port and kind. The result is also empty if the union has more domains or paths than an application may have.
+     * Returns the union of two route sets, or empty if it is too large or cannot be represented. For example, {@code
+     * a.com/x} and {@code b.com/y} cannot be merged without also adding {@code a.com/y}.
      */
     Optional<RouteSet> with(RouteSet other) {
         if (equals(other) || other.isEmpty() || isEmpty()) {

@@ -20,10 +20,9 @@ sealed interface Source permits Source.Configuration, Source.Announcer {
      * The static backends from the configuration file and the shared configuration. They are exempt from permission
      * checks.
      *
-     * @param complete whether the list is certain to contain all configured backends. If not, a backend that has
-     *     vanished from the list may still exist, so its routes stay reserved
-     * @param unreadable one {@linkplain Application#closed placeholder} for each backend whose configuration cannot be
-     *     read. The placeholder blocks the backend's routes
+     * @param complete false if some backends may be missing from the list. A missing backend then keeps its routes
+     * @param unreadable {@linkplain Application#closed placeholders} that block the URLs of backends with unreadable
+     *     settings, so that no other application gets those requests
      */
     record Configuration(List<StaticBackend> backends, boolean complete, List<Application> unreadable)
             implements Source {
@@ -35,8 +34,8 @@ sealed interface Source permits Source.Configuration, Source.Announcer {
         }
 
         /**
-         * Returns the key under which {@link ClosedPaths} stores the data of one static backend. All static backends
-         * belong to a single source, but each gets its own key so that it can be updated without affecting the others.
+         * Returns a static backend's key in {@link ClosedPaths}. Separate keys let each backend be updated
+         * independently.
          */
         static String handleOf(String backend) {
             return Offer.STATIC + '/' + backend;

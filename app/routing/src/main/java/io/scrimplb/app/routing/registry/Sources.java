@@ -229,9 +229,8 @@ final class Sources {
             return this;
         }
         MemberSource next = known.withAnnouncement(announcement, facts);
-        // If this backend has restarted, remove the entry from its previous run. Finding that entry requires the
-        // backend's address, which is part of 'facts'. For a tunnelled backend the address may not be known at first,
-        // so try again whenever 'facts' changes.
+        // We may only now have learned the backend's IP address. The address can reveal that this is a known backend
+        // after a restart, whose old entry must be removed.
         return facts.equals(known.facts()) ? with(next) : with(next).withoutPreviousRunOf(next);
     }
 
@@ -250,9 +249,9 @@ final class Sources {
     }
 
     /**
-     * Handles an announcement that arrives after its sender has left the cluster. If it withdraws all applications, the
-     * member is forgotten. If it reports a shutdown, the time for which the member is remembered is shortened. Any
-     * other announcement is ignored.
+     * Handles an announcement that arrives after its sender has left the cluster. If the announcement lists no
+     * applications, we forget the sender at once. If it reports a planned shutdown, we wait less long for the sender to
+     * return.
      */
     Sources withLateAnnouncement(
             MemberSource known, Announcement late, RegistryPolicy.Retention retention, Uptime now) {
@@ -276,8 +275,8 @@ final class Sources {
     Sources withAway(SavedBackend saved, Uptime now, Uptime until) {
         MemberSource known = find(saved.member());
         if (known != null) {
-            // We already have a record of this backend, and normally keep it. However, if the backend left before it
-            // ever connected to us, our record lacks a verified address. Prefer the saved record if it has one.
+            // We already know this backend. Use the saved record only if it has a verified IP address and ours has
+            // none.
             boolean proves = known.isAway() && !hasAddress(known.facts()) && hasAddress(saved.facts());
             return proves ? with(known.withAnnouncement(saved.announcement(), saved.facts())) : this;
         }

@@ -11,15 +11,13 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Decides which backends get requests when several tenants announce the same application. Each tenant's join token
- * limits the routes that its backends may serve.
+ * Decides which backends get requests when several tenants announce the same application.
  *
- * <p>A request for any of an application's routes can go to any of its backends, not just the one that announced the
- * route. A backend is therefore used only if its token allows all the routes.
+ * <p>Any backend can receive requests for any of the application's routes. A backend's join token must therefore allow
+ * all of those routes.
  *
- * <p>If two tenants' tokens allow the same host, the more specific token wins. For example, while a tenant with a token
- * for {@code shop.example.com} serves that host, one with a token for {@code *.example.com} gets none of the
- * application's requests.
+ * <p>If tokens overlap, the more specific token wins. For example, {@code shop.example.com} beats {@code
+ * *.example.com}.
  */
 final class TokenSharing {
     private TokenSharing() {}
@@ -35,8 +33,8 @@ final class TokenSharing {
         }
 
         /**
-         * Returns whether both parties are tenants and {@code other} takes precedence. It does if it requests a host
-         * that its own token matches more specifically than this party's token does.
+         * Returns whether this tenant must give way to a tenant with a more specific token. For example, {@code
+         * *.example.com} gives way to {@code shop.example.com}.
          */
         private boolean yieldsTo(Party other) {
             return !rights.unlimited()
@@ -68,9 +66,8 @@ final class TokenSharing {
 
         Set<String> common = commonHosts(tenants);
         List<Party> ordered = new ArrayList<>(tenants);
-        // When tenants conflict, the loop below admits the earlier one, so sort them by priority. Prefer tenants that
-        // request any routes at all, then those whose token is more specific, then those whose token also allows the
-        // routes of all the other tenants.
+        // Sort the tenants by priority, because the earlier tenant wins a conflict. For example, a token for
+        // shop.example.com beats a token for *.example.com.
         ordered.sort(Comparator.comparing((Party party) -> party.routes.isEmpty())
                 .thenComparingLong(party -> -party.specificity(common))
                 .thenComparing(party -> !tenants.stream().allMatch(party::mayServe)));

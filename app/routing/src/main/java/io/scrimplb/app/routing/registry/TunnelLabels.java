@@ -66,8 +66,8 @@ public final class TunnelLabels {
                 }
             }
         }
-        // Keep the labels of up to MAX_FORMER removed endpoints. If there were more endpoints than that before this
-        // update, use their number as the limit, because the update may have removed them all.
+        // Also keep the labels of recently removed endpoints. The limit is always high enough to keep those that this
+        // update removes.
         int limit = next.size() + Math.max(current, MAX_FORMER);
         current = next.size();
         for (Map.Entry<String, String> former : labels.entrySet()) {

@@ -23,8 +23,7 @@ record CanaryTrial(
         Duration elapsed,
         Duration fitFor) {
     /**
-     * Maximum number of other load balancers whose measurements are stored. They are stored by ID, and a load balancer
-     * gets a new ID on every restart, so the map could otherwise grow without bound.
+     * Maximum number of peers with stored measurements. The cap is needed because every restart gives a peer a new ID.
      */
     static final int MAX_LOAD_BALANCERS = 64;
 
@@ -67,9 +66,8 @@ record CanaryTrial(
             current = current.plus(other.current());
             canary = canary.plus(other.canary());
         }
-        // A request without a response normally counts as a failure. That would fail every connection of a raw TCP
-        // application, for which no responses are recorded. So apply the rule only if the current version has at least
-        // one recorded response.
+        // Count unanswered requests as failures only if we have seen responses from the current version. Some
+        // applications, such as raw TCP services, have no responses that we can measure.
         CanaryJudge.Verdict verdict = current.latencies().count() == 0
                 ? CanaryJudge.judge(rules, current, canary, elapsed)
                 : CanaryJudge.judge(rules, current.countingUnanswered(), canary.countingUnanswered(), elapsed);

@@ -13,14 +13,11 @@ import java.util.function.BinaryOperator;
 /**
  * A running version of an application.
  *
- * <p>A version that changes the application's access filters needs an operator's approval. Until approved, the version
- * is "left out" and gets no requests.
- *
  * @param endpoints the number of endpoints, or 0 if this load balancer cannot reach any
  * @param compatibleWith additional versions that may serve alongside this version
  * @param settings the rollout settings
- * @param leftOutAfter empty if the version needs no approval. Otherwise, the version may serve only if it is approved
- *     after this time; see {@link RolloutState#decidedAt}
+ * @param leftOutAfter present if this version is blocked because it changes the access filters. To unblock it, an
+ *     operator must approve it after this time; see {@link RolloutState#decidedAt}
  */
 public record OfferedVersion(
         ApplicationVersion version,
@@ -29,8 +26,8 @@ public record OfferedVersion(
         RolloutSettings settings,
         OptionalLong leftOutAfter) {
     /**
-     * Sorts the most cautious rollout settings first, because those apply when a version's endpoints disagree. Settings
-     * that hold back incompatible versions ({@code gate}) come first. Ties go to settings that use a canary.
+     * Sorts rollout settings from most to least cautious. When a version's endpoints disagree, the most cautious
+     * settings win.
      */
     private static final Comparator<RolloutSettings> CAUTIOUS = Comparator.comparing(
                     (RolloutSettings one) -> !one.gate())
@@ -58,10 +55,9 @@ public record OfferedVersion(
     }
 
     /**
-     * Describes a version whose endpoints another load balancer can reach but this one cannot.
+     * Describes a version that is reachable only from another load balancer.
      *
-     * @param beside the versions that the other load balancer is serving. Since it serves them together, they are
-     *     assumed to be compatible with {@code version}
+     * @param beside the versions served alongside {@code version}, which are assumed to be compatible with it
      */
     static OfferedVersion elsewhere(ApplicationVersion version, List<ApplicationVersion> beside) {
         List<VersionRange> ranges = beside.stream()
@@ -80,8 +76,8 @@ public record OfferedVersion(
     }
 
     /**
-     * Merges two groups of endpoints that run the same version. If one group needs an operator's approval to serve and
-     * the other does not, returns just the group that needs no approval.
+     * Combines two entries for the same version by adding up their endpoints. Endpoints that await an operator's
+     * approval are not added to endpoints that can already serve.
      */
     private OfferedVersion join(OfferedVersion other) {
         if (leftOutAfter.isPresent() != other.leftOutAfter.isPresent()) {

@@ -87,8 +87,8 @@ final class PeerReports {
         reports.replaceAll(
                 (id, old) -> new Report(old.serving(), old.reach(), old.age().plus(elapsed)));
         reports.values().removeIf(report -> report.age().compareTo(LIFETIME) >= 0);
-        // Other load balancers need to know whether the application responds to us in only two cases: one of them has
-        // reported it down, or there is another version to fail over to. Otherwise, skip the check.
+        // Track whether the application responds only if other load balancers need to know. They need this to confirm
+        // an outage, or to decide on a failover to another version.
         boolean matters = isReported(Reach.STOPPED)
                 || (!reports.isEmpty() && !plan.split().groups().isEmpty());
         List<ApplicationVersion> serving = matters ? plan.serving() : List.of();

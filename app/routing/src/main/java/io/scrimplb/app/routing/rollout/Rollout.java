@@ -19,9 +19,8 @@ final class Rollout {
     static final Duration GRACE = Duration.ofSeconds(15);
 
     /**
-     * How long a canary or a whole application may have no endpoints before its rollout state is discarded. A canary
-     * that returns later starts again from its first step. An application's state is kept beyond this time only if it
-     * includes a decision such as a rollback.
+     * If a canary or the whole application has no endpoints for ten minutes, we forget how far its rollout had
+     * progressed.
      */
     static final Duration FORGET = Duration.ofMinutes(10);
 
@@ -42,15 +41,12 @@ final class Rollout {
      */
     private Duration unsure = Duration.ZERO;
 
-    /**
-     * How long the canary version has had no endpoints. When this reaches {@code FORGET}, the canary loses credit for
-     * the rollout steps it has passed. Stays zero if it has passed none.
-     */
+    /** How long the canary has had no endpoints. After a long absence ({@code FORGET}), its rollout starts over. */
     private Duration canaryMissing = Duration.ZERO;
 
     /**
-     * Whether the version that our state names as current has been seen running. Until it has, that state may be an
-     * outdated copy from disk, so we defer to the other load balancers.
+     * Whether we have seen an endpoint running the current version. Until then, our choice of version may be out of
+     * date, so we prefer the choice of other load balancers.
      */
     private boolean confirmed;
 
@@ -61,8 +57,8 @@ final class Rollout {
     private boolean asking;
 
     /**
-     * How long this load balancer has been sending requests to the current version, including any time in which the
-     * choice of that version was still provisional.
+     * How long this load balancer has been sending requests to the current version. This includes any time before the
+     * choice of version was final.
      */
     private Duration servedFor = Duration.ZERO;
 
@@ -128,9 +124,8 @@ final class Rollout {
         news |= before != reports.here() || reports.isInDoubt();
         if (isUnsure()) {
             unsure = unsure.plus(elapsed);
-            // Requests are going to a provisional version, for example after a failover. After a grace period, make
-            // that choice permanent, so that all load balancers agree. Wait much longer if the version was put on hold
-            // and gets requests only because no other version is running.
+            // Traffic is going to a version that we chose only provisionally, for example in a failover. Make the
+            // choice permanent after 15 seconds, or after ten minutes for a version that is on hold.
             boolean held = snapshot.offered().size() == 1 && state().isMarked(plan().current(), Mark.Kind.HELD);
             if (unsure.compareTo(held ? FORGET : GRACE) >= 0) {
                 change(state().takenOverBy(plan().current(), now));
@@ -174,9 +169,8 @@ final class Rollout {
         } else if (passed < running.rules().steps().size()) {
             change(from.withStep(canary, passed, 0));
         } else {
-            // The canary has passed its last step, so promote it. When decisions conflict, the later one wins. Give
-            // this automatic promotion the earliest possible timestamp, so that it loses to a concurrent operator
-            // decision on another load balancer.
+            // The canary has passed its last step, so promote it. Give the promotion the oldest possible timestamp, so
+            // that a simultaneous manual rollback counts as newer and wins.
             change(RolloutAction.promoted(
                     from, plan(), canary, canary + " passed all steps", from.nextTimestamp(), now));
         }
@@ -193,8 +187,8 @@ final class Rollout {
             RolloutState merged = state().merge(other);
             apply(replan(merged.with(choose(other.choice(), message.knownFor(), merged))));
         }
-        // knownFor is the length of the history on which the choice of the current version is based. If we have just
-        // adopted the peer's choice, take the peer's value too. If we already agreed, keep the larger value.
+        // Load balancers that use the same version should agree on its age. Take the peer's figure if it is higher, or
+        // if ours still refers to the previous version.
         boolean adopted = !state().current().equals(before);
         if (state().current().equals(other.current())
                 && (adopted || message.knownFor().compareTo(knownFor) > 0)) {
@@ -239,9 +233,8 @@ final class Rollout {
         Choice winner = better ? other : own;
         Choice loser = better ? own : other;
         if (winner.at() != loser.at()) {
-            // The more recent promotion or rollback normally wins. If its version has since been put on hold or rolled
-            // back, fall back to the other choice. The fallback must be running, must not be on hold or rolled back
-            // itself, and must not have been picked merely by default.
+            // The more recently chosen version normally wins. If that version has been put on hold or rolled back, fall
+            // back to the other one.
             boolean overruled = loser.since() != RolloutState.GUESSED
                     && isStopped(winner, merged)
                     && !isStopped(loser, merged)
@@ -251,16 +244,14 @@ final class Rollout {
         boolean uninformed = !other.version().equals(own.version())
                 && servedFor.minus(TICK_ERROR).compareTo(otherKnownFor) >= 0;
         if (better && uninformed && other.since() != RolloutState.GUESSED && canServe(own, merged)) {
-            // The version that became current first should win. The timestamps favour the peer, but they are
-            // misleading: our version was already serving when the peer started without saved state. Backdate our
-            // choice to just before the peer's, so that it wins on every load balancer.
+            // Our version was already serving before the peer chose a different one, so ours should win. The earliest
+            // timestamp wins such a conflict, so set ours just before the peer's.
             news = true;
             return new Choice(own.version(), own.at(), other.since() - 1);
         }
         if (better) {
-            // The peer's choice takes precedence, so normally adopt it. Keep ours if it can serve and the peer's
-            // cannot, since the peer may not have noticed the outage yet. The comparison is repeated with the peer's
-            // next report.
+            // Adopt the peer's choice, but do not trade a working version for a dead one. The peer may not have noticed
+            // the outage yet.
             return canServe(other, merged) || !canServe(own, merged) || state().isGuess() ? other : own;
         }
         return !confirmed && canServe(other, merged) && other.since() != RolloutState.GUESSED ? other : own;
@@ -325,8 +316,8 @@ final class Rollout {
     }
 
     /**
-     * Returns whether this rollout must be saved to disk. That is unnecessary if the application has just one version,
-     * which is already current, and no decisions are recorded. Such a state can be rebuilt after a restart.
+     * Returns whether this rollout must be saved to disk. A single current version with no history can simply be
+     * rediscovered after a restart.
      */
     boolean isWorthKeeping() {
         return snapshot.offered().size() != 1

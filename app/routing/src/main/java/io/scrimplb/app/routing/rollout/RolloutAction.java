@@ -22,7 +22,7 @@ public enum RolloutAction {
      * version, traffic returns to the previous one.
      */
     ROLL_BACK,
-    /** Lets a version that was paused, replaced by another version or rolled back follow its rollout settings again. */
+    /** Undoes a hold, replacement or rollback, so that the version's normal rollout continues. */
     RESUME;
 
     /** Thrown if an action cannot be applied to a version. The message is a single line intended for the user. */
@@ -68,9 +68,8 @@ public enum RolloutAction {
     }
 
     /**
-     * Returns a state in which any hold, replacement or rollback of the version is cancelled. The cancellation is
-     * always recorded, so that it also overrides an earlier decision that has not yet arrived from another load
-     * balancer.
+     * Cancels any hold, replacement or rollback of the version. This also overrides earlier decisions that have not
+     * reached us yet.
      */
     private static RolloutState resumed(RolloutState state, ApplicationVersion version, long at) {
         return state.withMark(version, lifted(at)).withRollBack(version, lifted(at));
@@ -95,8 +94,8 @@ public enum RolloutAction {
             RolloutState state, RolloutPlan plan, ApplicationVersion version, String why, long at, Instant now) {
         RolloutState next = chosen(state, version, at, now);
         for (Entry other : plan.versions()) {
-            // The promoted version replaces all versions that were serving. It also replaces standby versions that are
-            // older than itself, which could otherwise become the next canary.
+            // The promoted version replaces those that are serving now. Mark older standby versions as replaced too, so
+            // that we do not start rolling out one of them next.
             boolean outdated = other.role() == Role.WAITING && other.version().compareTo(version) < 0;
             if (!other.version().equals(version) && (!other.role().waits() || outdated)) {
                 next = next.withMark(other.version(), new Mark(Mark.Kind.REPLACED, why, at));
@@ -129,10 +128,7 @@ public enum RolloutAction {
         return entry.role() == Role.CANARY ? next.withStep(version, state.stepOf(version), at) : next;
     }
 
-    /**
-     * Chooses a running version to roll back to, and returns the updated state. Prefers a version that was replaced
-     * when another was promoted.
-     */
+    /** Returns the state after rolling back to another running version, preferably one that used to serve. */
     private static RolloutState returned(RolloutState state, RolloutPlan plan, long at, Instant now) throws Refused {
         ApplicationVersion current = plan.current();
         Entry before = plan.versions().stream()

@@ -8,12 +8,12 @@ import java.util.Optional;
 /**
  * A load balancer's report to its peers about an application's rollout.
  *
- * @param serving the versions to which the sender routes requests
- * @param reach whether those versions respond to the sender
- * @param evidence the sender's measurements since the state last changed; empty if no canary is being evaluated
- * @param knownFor how long the sender has been observing the application, on a monotonic clock. When load balancers
- *     disagree about the current version, this shows which is better informed. One that adopts a peer's choice of
- *     version adopts the peer's duration with it
+ * @param serving the versions to which the sender forwards requests
+ * @param reach whether the sender can reach those versions
+ * @param evidence the sender's canary measurements since the last state change, or empty if no canary is being
+ *     evaluated
+ * @param knownFor how far back the sender's knowledge of the application goes, including what it learned from peers.
+ *     This helps decide whom to believe when load balancers disagree
  */
 public record RolloutMessage(
         String application,

@@ -20,10 +20,7 @@ public record RolloutPlan(ApplicationVersion current, List<Entry> versions, Spli
     /** The plan for an application that has no versions or no endpoints. */
     public static final RolloutPlan NONE = new RolloutPlan(ApplicationVersion.NONE, List.of(), SplitSpec.NONE);
 
-    /**
-     * The status text for a version that gets no requests yet because this load balancer has just started and must
-     * first learn which version its peers serve.
-     */
+    /** The status text shown at startup, until this load balancer learns which version its peers serve. */
     static final String UNDECIDED = "waits until the other load balancers report which version they serve";
 
     public RolloutPlan {
@@ -48,8 +45,7 @@ public record RolloutPlan(ApplicationVersion current, List<Entry> versions, Spli
         /** Receives no requests because it was found to be faulty. */
         ROLLED_BACK,
         /**
-         * The version is serving as a fallback because the versions that should get the requests are unavailable.
-         * Routing never uses this role; status reports show it in place of the version's planned role.
+         * Serving as a fallback while the intended versions are unavailable. This role appears only in status reports.
          */
         STANDING_IN;
 
@@ -103,9 +99,8 @@ public record RolloutPlan(ApplicationVersion current, List<Entry> versions, Spli
     }
 
     /**
-     * Returns whether versions are running but a decision, such as a rollback, keeps all of them from serving. At
-     * startup, versions also wait until the other load balancers report which one they serve; that wait does not count
-     * as being blocked.
+     * Returns whether the application is running but none of its versions may serve requests, for example after a
+     * rollback. Returns false during startup, while we are still asking the other load balancers which version to use.
      */
     public boolean isBlocked() {
         return !versions.isEmpty()

@@ -81,8 +81,8 @@ final class RolloutPlanner {
         if (!planner.admitted.isEmpty()) {
             planner.divide();
         }
-        // The 'pin' setting lets clients ask for a specific version. Disable it while no version is serving, because
-        // the access filters in force might then be weaker than those that the requested version needs.
+        // Let clients pick a version by header or cookie only while at least one version is in service. Otherwise, a
+        // client could reach a standby version without passing its access filters.
         Optional<HashKey> pin = planner.admitted.isEmpty() ? Optional.empty() : pin(offered);
         return planner.result(standIns, elsewhere.mayAnswerElsewhere(), pin);
     }
@@ -104,26 +104,25 @@ final class RolloutPlanner {
     }
 
     /**
-     * Returns the {@code pin} setting, which says what part of a request a client can use to ask for a specific
-     * version. Each offered version has its own settings. If several define {@code pin}, the highest version wins,
-     * whether or not it gets requests yet.
+     * Returns the {@code pin} setting: the header or cookie that lets clients request a specific version. If the
+     * versions disagree, the highest version's setting wins.
      */
     private static Optional<HashKey> pin(List<OfferedVersion> offered) {
         return offered.stream().flatMap(one -> one.settings().pin().stream()).reduce((lower, higher) -> higher);
     }
 
     /**
-     * Returns the order of preference, best first, for choosing which version of an application becomes its current
-     * version. Versions that already receive requests are preferred.
+     * Ranks the candidates for the application's current version, best first. Versions that already get requests are
+     * preferred.
      */
     private static Comparator<ApplicationVersion> heirs(
             RolloutState state, RolloutPlan before, Set<ApplicationVersion> servedElsewhere) {
         Set<ApplicationVersion> served = new HashSet<>(before.serving());
-        // We normally prefer the version that we chose last time. Drop that preference if another load balancer serves
-        // a version that we do not. If each kept its own choice, they would never agree.
+        // Favor our current version only if no other load balancer serves a different one. Load balancers that each
+        // favor their own version might never agree.
         boolean agreed = !served.addAll(servedElsewhere);
-        // Endpoints that declare no version are grouped under the version NONE, which is compatible with every other.
-        // Making it current would disable the compatibility checks, so rank it last while a real version is serving.
+        // While a real version is serving, rank unversioned endpoints (NONE) last. NONE is compatible with every
+        // version, so making it current could let two incompatible versions serve together.
         boolean versioned = before.versions().stream()
                 .anyMatch(entry -> entry.role() == Role.SERVING
                         && !entry.version().equals(ApplicationVersion.NONE)

@@ -114,8 +114,8 @@ public record RolloutSnapshot(
         remembered.put(state.current().text(), VersionState.RECENT);
         Stream.concat(state.marks().keySet().stream(), state.rollBacks().keySet().stream())
                 .forEach(version -> state.mark(version)
-                        // Every mark except ROLLED_BACK is reported as REPLACED below. Skip a HELD mark if its version
-                        // is still running, because that version may be a canary that still gets requests.
+                        // A version whose rollout is paused may still get requests. Do not show it as replaced while it
+                        // is running.
                         .filter(mark -> mark.kind() != Mark.Kind.HELD
                                 || plan.entry(version).isEmpty())
                         .ifPresent(mark -> remembered.put(

@@ -27,9 +27,8 @@ public record RolloutState(
         SortedMap<ApplicationVersion, Mark> marks,
         SortedMap<ApplicationVersion, Mark> rollBacks) {
     /**
-     * The value of {@code Choice.since} when a load balancer has only guessed which version is current. Between
-     * conflicting choices, the earlier timestamp wins. This is the latest possible timestamp, so a guess loses to an
-     * informed choice.
+     * The value of {@code Choice.since} when a load balancer had to guess which version to serve. In a disagreement,
+     * the earlier time wins, so this value makes the guess lose.
      */
     static final long GUESSED = Long.MAX_VALUE;
 
@@ -49,20 +48,18 @@ public record RolloutState(
     public static final RolloutState UNKNOWN = first(ApplicationVersion.NONE, GUESSED);
 
     /**
-     * Records which version is current. Only that version and compatible versions get requests. A version can become
-     * current through a promotion, a rollback or a failover.
+     * Records the application's current version. Requests go only to this version and compatible ones.
      *
      * @param at the time of the last promotion or rollback, or 0 if there has been none
-     * @param since when the version became current by any means, including a failover; {@link #GUESSED} if the version
-     *     is just a default
+     * @param since when the version became current, whether by promotion, rollback or failover; {@link #GUESSED} for a
+     *     version chosen by default
      */
     public record Choice(ApplicationVersion version, long at, long since) {
         /**
-         * Decides whose choice wins when load balancers disagree about the current version. The choice based on the
-         * most recent promotion or rollback takes precedence.
+         * Decides which version to serve when load balancers disagree. The most recent promotion or rollback wins.
          *
-         * <p>If neither is more recent, the version that has been current for longer wins. A failover is not a
-         * promotion, so when one poorly connected load balancer fails over to another version, its peers do not follow.
+         * <p>Apart from that, the longer-serving version wins. A load balancer may fail over just because its own
+         * network is bad, and the others should not follow it.
          */
         static final Comparator<Choice> BETTER = Comparator.comparingLong(Choice::at)
                 .thenComparing(Choice::since, Comparator.reverseOrder())
@@ -104,9 +101,8 @@ public record RolloutState(
 
     public RolloutState {
         marks = newest(marks, LATER_MARK);
-        // Limit the size of the map. Besides rollbacks, it holds LIFTED records, which cancel any earlier rollback of a
-        // version. Every manual promotion adds one, so evict them first or they would push out real rollbacks. Then
-        // evict automatic rollbacks, and manual rollbacks last.
+        // If there are too many entries, first forget the rollbacks that have been cancelled, then the automatic ones.
+        // Keep manual rollbacks the longest.
         rollBacks = newest(
                 rollBacks,
                 Comparator.comparing(Mark::kind)
@@ -194,9 +190,8 @@ public record RolloutState(
     }
 
     /**
-     * Merges two states, keeping the latest decision about each version and the latest canary step. If the states
-     * disagree about which version is current, the result keeps this state's choice. The caller must settle that
-     * disagreement, because the answer depends on which versions are running.
+     * Merges two states, keeping the latest decision about each version and the latest canary step. The current version
+     * is left unchanged. The caller must choose that separately, based on which versions are running.
      */
     RolloutState merge(RolloutState other) {
         return new RolloutState(
@@ -233,8 +228,8 @@ public record RolloutState(
     /**
      * Returns a copy that records how many steps a canary has passed.
      *
-     * @param at the timestamp of the operator's decision, or 0 for an automatic step. The later timestamp wins when
-     *     states are merged, so an automatic step loses to a concurrent operator decision
+     * @param at the time of the operator's decision. Pass 0 for an automatic step, so that a concurrent operator
+     *     decision wins
      */
     RolloutState withStep(ApplicationVersion version, int passed, long at) {
         return new RolloutState(

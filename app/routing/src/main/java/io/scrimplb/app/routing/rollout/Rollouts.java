@@ -117,11 +117,10 @@ public final class Rollouts {
     }
 
     /**
-     * Puts the routing planner's results into effect. They must be based on the latest {@link #input}, and this object
-     * must not have changed since that call.
+     * Applies the routing planner's results. They must come from the latest {@link #input}, with no changes to this
+     * object in between.
      *
-     * <p>The rollout of an application that has disappeared is normally forgotten. It is kept if it records a decision,
-     * such as a rollback, so that the decision still holds if the application returns.
+     * <p>Decisions such as rollbacks are kept for vanished applications, in case those applications return.
      *
      * @param decided the rollouts of the currently registered applications
      */
@@ -150,9 +149,8 @@ public final class Rollouts {
         known.put(application, rollout);
         expected.put(application, Duration.ZERO);
         if (expected.size() > MAX_EXPECTED) {
-            // The table is full. Evict a rollout without an operator's decision (a promotion or rollback) if there is
-            // one, so that a tenant cannot erase such decisions by flooding the table. Otherwise evict the rollout
-            // whose decision is oldest.
+            // The table is full. Evict rollouts with operator decisions last, so that a tenant cannot erase a promotion
+            // or rollback by flooding the table.
             String least = Collections.min(
                     expected.keySet(),
                     Comparator.comparing(
@@ -178,7 +176,10 @@ public final class Rollouts {
         }
     }
 
-    /** Runs a task once, as soon as {@link #tick} has had any work to do. May be called from any thread. */
+    /**
+     * Runs a task once, as soon as {@link #tick} first has work to do. The task runs immediately if that moment has
+     * passed. May be called from any thread.
+     */
     public void whenFirstActive(Runnable task) {
         var unused = firstActive.thenRun(task);
     }

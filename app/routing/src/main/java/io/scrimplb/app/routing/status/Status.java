@@ -56,9 +56,8 @@ public record Status(
     }
 
     /**
-     * Returns the backend process that shares a machine with the given load balancer, so that the two can be shown as
-     * one machine; see {@link MemberStatus#backendBeside}. Only a status produced by a load balancer groups processes
-     * in this way. For a status produced by a backend, the result is always empty.
+     * Returns the backend on the given load balancer's machine, so that both can be shown together; see {@link
+     * MemberStatus#backendBeside}. Always empty if a backend produced this status.
      */
     public Optional<MemberStatus> backendBeside(MemberStatus loadBalancer) {
         return isBackend() ? Optional.empty() : loadBalancer.backendBeside(members);

@@ -46,9 +46,8 @@ public final class HighErrorRate {
     private static final double BLAMED = 0.8;
 
     /**
-     * An endpoint is reported as failing if more than this fraction of its requests fail and it causes nearly all of
-     * its application's errors. This catches one bad endpoint among many, where the application's overall error rate
-     * stays low.
+     * The error rate above which a single endpoint can be reported as failing. This catches one bad endpoint in an
+     * otherwise healthy application.
      */
     private static final double SICK = 0.1;
 
@@ -141,12 +140,11 @@ public final class HighErrorRate {
     }
 
     /**
-     * Returns whether to keep the previous report, which blamed an endpoint for the errors, instead of a new report
-     * that blames none. Blaming an endpoint requires enough traffic to compare it with the others, so a lull would
-     * otherwise clear it. The previous report is kept if its endpoint is the only one with errors.
+     * Returns whether an error rate warning should keep naming the same endpoint. When traffic drops, there may be too
+     * few requests to single out that endpoint again. We keep naming it as long as it is the only one with errors.
      *
-     * @param before the previous report
-     * @param now the new report
+     * @param before the previous warning
+     * @param now the new warning
      */
     static boolean keepsBlame(
             Problem before, Problem now, ApplicationStatus application, Function<EndpointStatus, Rates> rates) {
@@ -184,8 +182,8 @@ public final class HighErrorRate {
         Problem problem = blamed.map(
                         endpoint -> ofEndpoint.about(name, endpoint.label()).withEndpoint(endpoint.address()))
                 .or(() -> causes.entrySet().stream()
-                        // Find the most frequent cause of errors, other than maintenance and the clients' own mistakes.
-                        // The latter are routine, for example requests that lack a required password.
+                        // Find the most frequent cause. Ignore maintenance and routine client mistakes, such as a
+                        // missing password.
                         .filter(cause -> cause.getKey() != ErrorCause.MAINTENANCE
                                 && !cause.getKey().isByClient())
                         .max(Map.Entry.comparingByValue())

@@ -34,10 +34,7 @@ public final class ApplicationAddresses implements LocalEndpoint.Finder {
     private static final InetAddress LOOPBACK = IpLiteral.parse("127.0.0.1").orElseThrow();
     private static final InetAddress LOOPBACK6 = IpLiteral.parse("::1").orElseThrow();
 
-    /**
-     * Number of bits in the ID with which a load balancer selects the target host, such as a container, at the far end
-     * of a tunnel.
-     */
+    /** The size in bits of the ID of a host behind a tunnel, such as a container. */
     private static final int HOST_NUMBER_BITS = 48;
 
     /**
@@ -178,9 +175,8 @@ public final class ApplicationAddresses implements LocalEndpoint.Finder {
                 configured
                         .filter(other -> PrivateAddresses.isPrivate(other) && !HostAddresses.isLocal(other))
                         .map(List::of)
-                        // Direct connections arrive at this host's advertised address, so try it before loopback, where
-                        // a different program might be listening. If the advertised address belongs to another device,
-                        // such as a NAT gateway, use one of this host's private addresses instead.
+                        // Look for the application on this host's network address first. On loopback, the same port
+                        // might belong to a different program.
                         .orElseGet(() -> List.of(
                                 HostAddresses.isLocal(current) ? current : PrivateAddresses.firstPrivate(),
                                 LOOPBACK,
@@ -242,10 +238,7 @@ public final class ApplicationAddresses implements LocalEndpoint.Finder {
         return admin.get().filter(address -> address.getPort() == port).isPresent();
     }
 
-    /**
-     * Reports a problem if an application is announced on the admin API's port. To protect the API, tunnels refuse to
-     * connect to that port, so the application cannot be reached through them.
-     */
+    /** Reports applications announced on the admin API's port. For security, tunnels never connect to this port. */
     public List<Problem> problems() {
         Announced now = announced;
         return now.ports().stream()

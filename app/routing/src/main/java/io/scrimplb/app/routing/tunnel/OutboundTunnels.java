@@ -38,8 +38,8 @@ public final class OutboundTunnels implements AutoCloseable {
     private static final Duration ABSENT_FOR = Duration.ofMinutes(10);
 
     /**
-     * The shortest time limit for requests in the tunnels to finish at shutdown. It covers requests that arrived just
-     * as draining ended, and is kept low so that restarts stay fast.
+     * A request may arrive through a tunnel just as we shut down. It gets at least three seconds to finish, which is
+     * short enough to keep restarts fast.
      */
     private static final Duration LAST_REQUESTS = Duration.ofSeconds(3);
 
@@ -60,10 +60,8 @@ public final class OutboundTunnels implements AutoCloseable {
     private final Map<InetSocketAddress, Instant> absent = new HashMap<>();
 
     /**
-     * @param destinations decides where to connect when a load balancer asks for a target through a tunnel; must not
-     *     block
-     * @param admin supplies the address of this process's admin API, so that connections to it through a tunnel can be
-     *     refused
+     * @param destinations resolves the targets requested by load balancers; must not block
+     * @param admin supplies this process's admin API address, which tunnels must not reach
      */
     public OutboundTunnels(
             TunnelPort port,

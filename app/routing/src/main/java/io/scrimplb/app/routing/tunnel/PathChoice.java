@@ -9,13 +9,10 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * Decides, for each endpoint of a backend, whether to connect directly or through the tunnel. Not thread-safe.
+ * Decides whether to reach each endpoint of a backend directly or through the tunnel. Not thread-safe.
  *
- * <p>Every endpoint starts out on the tunnel, and switches to direct connections once a direct test connection
- * succeeds. If its requests later fail, it is tested again. It returns to the tunnel if that test finds it reachable
- * only through the tunnel.
- *
- * <p>Each switch gives the endpoint a different address, so the proxy treats it as a new endpoint.
+ * <p>Direct connections are preferred, but must pass a test first. The tunnel is used until then, and remains available
+ * as a fallback. Switching changes the endpoint's address, so the proxy sees a new endpoint.
  *
  * @param <E> the type that identifies an endpoint
  */
@@ -24,9 +21,8 @@ final class PathChoice<E> {
     static final int MAX_PROBED = 32;
 
     /**
-     * The delay between tests of whether an endpoint can be reached directly. While the endpoint uses the tunnel, the
-     * delay grows after each test. Once it uses direct connections, it is tested only while its requests fail, and
-     * always with the minimum delay.
+     * The delay between attempts to reach an endpoint directly. It grows from 2 to 30 seconds while the endpoint stays
+     * on the tunnel.
      */
     private static final Backoff PAUSE = Backoff.ofMillis(2_000, 30_000);
 

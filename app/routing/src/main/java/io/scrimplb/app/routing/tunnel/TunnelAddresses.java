@@ -67,9 +67,8 @@ final class TunnelAddresses {
         }
         InetAddress usual = hash(describe(rights) + '\n' + backend.name() + '\n' + AddressText.of(backend.address()));
         Predicate<Holder> alike = holder -> describe(holder.rights()).equals(describe(rights));
-        // After a restart, this backend's usual address may still be registered to its previous process. Free the
-        // address if its holder is gone and had the same rights. Checking the rights keeps one tenant from taking over
-        // another tenant's address.
+        // Let a restarted backend reclaim the address of its previous process. The rights must match, so that one
+        // tenant cannot take another tenant's address.
         holders.entrySet()
                 .removeIf(last -> last.getValue().address().equals(usual)
                         && alike.test(last.getValue())

@@ -154,12 +154,10 @@ final class TunnelledBackend {
     }
 
     /**
-     * Returns whether this load balancer may connect directly to {@code host}, an endpoint address that the backend has
-     * announced. The backend's own address always qualifies.
+     * Returns whether we may connect directly to an announced address. The backend's own address is always allowed.
      *
-     * <p>Other private addresses, such as a container's 172.17.0.2, qualify only if the backend runs on this machine,
-     * because they could otherwise denote a different host here. The backend must also be the operator's, so that a
-     * tenant cannot make the load balancer connect to arbitrary hosts.
+     * <p>A private address, such as a container's 172.17.0.2, is also allowed for the operator's backends on this
+     * machine. Tenants are excluded so that they cannot point us at arbitrary hosts.
      */
     private boolean meansTheSame(InetAddress host, InetAddress backend) {
         return host.equals(backend)
@@ -185,23 +183,19 @@ final class TunnelledBackend {
             return Optional.empty();
         }
         if (HostAddresses.isLocal(own) && HostAddresses.isLocal(seen)) {
-            // A backend on this host is normally reached directly over loopback. If it is itself a load balancer (a
-            // child of this one), use its tunnel instead. Any local user can open a loopback connection, so the child
-            // could not tell that the connection comes from us.
+            // Use loopback for a backend on this host, but not for a child load balancer. Over loopback, the child
+            // cannot tell our trusted connections from those of any local user.
             boolean child = announcement.applications().stream().anyMatch(one -> one.branch() != null);
             return child ? Optional.empty() : Optional.of(own.isLoopbackAddress() ? own : LOOPBACK);
         }
-        // Connect directly only if the address that the backend reports is also the one that its connection came from.
-        // If they differ, the backend is behind a NAT: the first address is internal to its network, and the second is
-        // the NAT gateway's.
+        // If the reported and observed addresses differ, the backend is behind a NAT and we cannot connect directly.
         return Optional.of(own)
                 .filter(at -> at.equals(seen) && PrivateAddresses.isPrivate(at) && !at.isLinkLocalAddress());
     }
 
     /**
-     * Returns this backend's UDP applications that compete with the load balancer for a port. That happens if both run
-     * on the same host and the application's own port equals its public listen port. The registry cannot detect this,
-     * because it is given the application's tunnel address in place of the real one.
+     * Finds port conflicts between the load balancer and UDP applications on the same host. For example, a DNS server
+     * on port 53 cannot also have the load balancer listen on port 53.
      */
     List<Application> atOwnListener() {
         List<Application> same = announcement.applications().stream()
@@ -217,9 +211,8 @@ final class TunnelledBackend {
     }
 
     /**
-     * Returns whether the backend's tunnel connection comes from the address at which we would connect to it directly.
-     * That address is private, and may have been observed in a different private network. Without this confirmation, it
-     * could lead to an unrelated machine in ours.
+     * Returns whether the backend's tunnel really comes from the private address that we have for the backend. If not,
+     * an address like 10.0.0.5 might belong to an unrelated machine in our own network.
      */
     boolean isConfirmedBy(TunnelHub.Ends tunnel) {
         return direct.filter(at -> at.isLoopbackAddress()
@@ -240,9 +233,8 @@ final class TunnelledBackend {
                         .filter(Application::isClosed)
                         .toList());
         if (isAnyDirect()) {
-            // This load balancer can reach the backend directly, but other load balancers may not be able to. Pass on
-            // the direct address, but leave the announcement's tunnel mode on, because the registry then does not share
-            // the address with them.
+            // We can reach the backend directly, but other load balancers may not be able to. Keep the backend marked
+            // as tunnelled, so that its direct address is not passed on to them.
             next.announced(
                     member,
                     announcement.via(direct.orElseThrow().getHostAddress(), applications, announcement.tunnel()),

@@ -139,8 +139,7 @@ public final class TunnelledBackends implements MembershipEvents, Feature {
         backend.address.ifPresent(address -> hub.bind(TunnelPort.holder(member), address));
         backend.announceTo(next);
         if (!present.contains(member.id())) {
-            // This announcement arrived after the backend had left the cluster. Entries are normally removed when the
-            // membership changes, but that change has already been processed, so remove the entry now.
+            // This announcement arrived after the backend left the cluster. Remove the backend again to avoid a leak.
             backends.remove(member.id());
         }
         if (!ticking) {
@@ -216,9 +215,9 @@ public final class TunnelledBackends implements MembershipEvents, Feature {
     }
 
     /**
-     * Returns whether a tenant's backend appears to have the same IP address as one of the other load balancers, for
-     * example because of port forwarding. A tenant may not direct traffic to a load balancer's address, so such a
-     * backend must be reached through its tunnel.
+     * Returns whether a tenant's backend connects from the IP address of another load balancer, as can happen with port
+     * forwarding. Such a backend must use the tunnel. Direct connections to that address could give the tenant access
+     * to the load balancer's own ports.
      */
     private boolean isAtOtherLoadBalancer(TunnelledBackend backend) {
         return backend.hasToken()

@@ -37,9 +37,8 @@ import org.slf4j.LoggerFactory;
 public final class Provider implements AutoCloseable {
 
     /**
-     * Maximum number of logins waiting for their authorization code to be exchanged for tokens. Once a quarter of this
-     * number is reached, a client that already has a login waiting cannot add another. This keeps a few attackers from
-     * filling the queue.
+     * Maximum number of logins waiting for their call to the provider. Three quarters of the queue are reserved for
+     * clients with no other login waiting, so a few attackers cannot fill it.
      */
     static final int MAX_WAITING = 128;
 
@@ -207,8 +206,8 @@ public final class Provider implements AutoCloseable {
     }
 
     /**
-     * Returns whether the current time is at least {@code time} away from {@code start}, in either direction. Counting
-     * both directions keeps a period from lasting far too long when the clock is set back.
+     * Returns whether {@code time} has passed since {@code start}. A large backward jump of the clock also ends the
+     * period, instead of prolonging it.
      */
     private boolean isOver(Instant start, Duration time) {
         return Duration.between(start, clock.instant()).abs().compareTo(time) >= 0;

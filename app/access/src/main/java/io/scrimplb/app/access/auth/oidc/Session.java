@@ -9,29 +9,26 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The contents of a session cookie: the user's identity and groups. Permissions are not stored, so changes to access
- * rules take effect immediately.
+ * The user's identity and groups, as stored in a session cookie.
  *
- * <p>If the user's groups do not all fit in a cookie, those needed for the requested page get priority. If another page
- * later needs an omitted group, the browser is redirected to the identity provider to get a new session. The user is
- * usually still signed in there, and sees no prompt.
+ * <p>A user may have more groups than fit in a cookie, so some may be left out. If a page later requires one of those,
+ * the user is logged in again, usually without a prompt.
  *
  * @param created the creation time in seconds since the epoch
- * @param partial whether any groups were omitted
- * @param askedFor hash code of the groups that were given priority
+ * @param partial whether any groups were left out
+ * @param askedFor a hash of the groups required by the page that triggered the login
  */
 public record Session(User user, long created, boolean partial, int askedFor) {
 
     /**
-     * Maximum total size of the group names in a session cookie, chosen to stay below the browsers' limit of 4,096
-     * characters. The other fields and encryption add 820 bytes, and encoding the sum as text yields at most 3,100
-     * characters.
+     * Maximum total size of the group names in a session cookie. This keeps the encoded cookie within 3,100 characters,
+     * safely below the browser limit of 4,096.
      */
     private static final int MAX_GROUP_BYTES = 1500;
 
     /**
-     * Maximum number of groups that get priority when a user's groups do not all fit in the cookie. Priority goes to
-     * groups that grant access to the requested page. The limit can be small, since one such group is enough.
+     * A user may belong to more groups than fit in the session cookie. Groups that grant access to the requested page
+     * are stored first, up to this limit.
      */
     private static final int MAX_ASKED_GROUPS = 3;
 

@@ -15,21 +15,17 @@ import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encrypts OIDC sessions and login attempts with AES-GCM. There is one instance per configured login service.
- * Immutable.
+ * Encrypts the OIDC sessions and login attempts of one login service with AES-GCM. Immutable.
  *
- * <p>The key is derived from the cluster secret and from the service's name, issuer, client ID and client secret. A
- * session can be decrypted only with the values that it was encrypted with.
- *
- * <p>All load balancers therefore derive the same key. A backend that joined with a token does not know the cluster
- * secret, and so cannot derive it.
+ * <p>All load balancers derive the same key from the cluster secret and the service's settings. Changing the service's
+ * name, issuer, client ID or client secret invalidates existing sessions. Backends that joined with a token lack the
+ * cluster secret and cannot derive the key.
  */
 public final class SessionKeys {
 
     /**
-     * The minimum length of the OIDC client secret in a cluster that has no cluster secret. The key for session cookies
-     * is normally derived from both secrets. If the client secret is the only one and is short, an attacker could find
-     * it by brute force and forge sessions.
+     * The minimum length of the OIDC client secret when no cluster secret is set. Session cookies then depend on the
+     * client secret alone, so guessing it lets an attacker forge sessions.
      */
     public static final int MIN_CLIENT_SECRET_CHARS = 20;
 

@@ -38,8 +38,7 @@ public final class HandoverServer implements AutoCloseable {
      */
     private static final Duration PREPARATION = Duration.ofMinutes(2);
     /**
-     * How long the new process may take to become ready, counted from when this process releases its ports and leaves
-     * the cluster.
+     * Timeout for the new process to become ready after the old process has released its ports and left the cluster.
      */
     private static final Duration START = Duration.ofMinutes(1);
 
@@ -182,8 +181,7 @@ public final class HandoverServer implements AutoCloseable {
     /**
      * Handles a handover request from a new process.
      *
-     * @return whether this process gave up its ports and files, and then took them back because the new process failed.
-     *     The result is false both after a successful handover and if the request was refused
+     * @return true only if the handover began but was rolled back
      */
     private boolean greet(HandoverConnection connection, JsonNode hello) throws HandoverException {
         Optional<String> obstacle = hello.path("protocol").asInt() == HandoverConnection.PROTOCOL
@@ -218,10 +216,8 @@ public final class HandoverServer implements AutoCloseable {
     }
 
     /**
-     * Waits for the new process to request the listening sockets, and returns the request.
-     *
-     * <p>Meanwhile, answers the new process's queries about which applications are being deployed or woken up. Requests
-     * for those applications are queued in this process, and a handover at that moment would strand them.
+     * Waits for the new process to request the listening sockets. Until then, answers its questions about our queued
+     * requests, so that it can pick a safe moment to take over.
      */
     private JsonNode awaitRequestForSockets(HandoverConnection connection) throws HandoverException {
         while (true) {

@@ -19,10 +19,8 @@ public interface ReplaceableProcess {
     boolean isReady();
 
     /**
-     * Returns the applications for which this process is holding back requests until a deploy or wake-up finishes.
-     *
-     * <p>The new process delays the handover until this set is empty. After {@link #release}, this process is no longer
-     * in the cluster and would be unable to forward those requests.
+     * Returns the applications whose requests are queued during a deploy or startup. Replacing this process is delayed
+     * so that it can still forward those requests.
      */
     Set<String> held();
 

@@ -40,16 +40,14 @@ public final class RunningProcess implements AutoCloseable {
     private static final long SEARCH_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     /**
-     * A handover waits while the old process is deploying or waking an application. This is the extra delay after that
-     * work ends, which lets {@code scrimp deploy} fetch the result before the old process is replaced.
+     * After a deploy or wake-up ends, the handover waits one more second. This lets {@code scrimp deploy} fetch its
+     * result from the old process.
      */
     private static final Duration AFTER_HOLD = Duration.ofSeconds(1);
 
     /**
-     * The file name of the Unix socket on which this process receives file descriptors.
-     *
-     * <p>The kernel limits the length of socket paths. The path of the old process's handover socket is known to fit,
-     * so keep this name no longer than that socket's.
+     * The file name of the Unix socket for receiving file descriptors. It must be no longer than the handover socket's
+     * name, because the kernel limits socket path lengths.
      */
     private static final String OWN_SOCKET =
             Long.toString(ProcessHandle.current().pid());
@@ -322,10 +320,7 @@ public final class RunningProcess implements AutoCloseable {
         connection.abort(reason);
     }
 
-    /**
-     * Closes the connection to the old process, unless that process failed to answer when told to exit. If it later
-     * recovered, it would take a closed connection to mean that this process had crashed.
-     */
+    /** Closes the connection to the old process, unless that process has stopped responding. */
     @Override
     public void close() {
         // If the old process is unresponsive, leave the connection open. Should it recover and find the connection

@@ -18,11 +18,8 @@ import org.slf4j.LoggerFactory;
  */
 public final class CompilerPriority {
     /**
-     * The largest number of processors for which the optimizing compiler (C2) gets a lower priority.
-     *
-     * <p>With more processors, the JVM adds compiler threads on demand, and a new thread inherits the priority of the
-     * thread that starts it. The low priority could then spread to the quick compiler (C1), which must not be slowed
-     * down.
+     * The priority is lowered only on machines with one or two processors. On larger machines, the JVM starts more
+     * compiler threads later, and these could inherit the low priority by accident.
      */
     private static final int MOST_PROCESSORS = 2;
 

@@ -58,11 +58,9 @@ public record MemoryPlan(long heapBytes, long bufferBytes, long youngBytes, bool
     private static final int LAST_JAVA_WITH_SWEEPER = 19;
 
     /**
-     * Options that make the optimizing compiler (C2) finish sooner, mainly by limiting inlining. Compile time matters,
-     * because each new kind of traffic runs slowly until its code is compiled.
-     *
-     * <p>Without these options, C2 would inline the proxy's many short methods aggressively, and compiling would take
-     * four times as long and three times as much memory.
+     * Options that speed up the optimizing compiler (C2), mainly by limiting inlining. Compiling becomes four times
+     * faster and needs a third of the memory. This matters because each new kind of traffic is slow until its code is
+     * compiled.
      */
     private static final List<String> OPTIMIZING = List.of(
             "-XX:TieredStopAtLevel=4",
@@ -97,8 +95,8 @@ public record MemoryPlan(long heapBytes, long bufferBytes, long youngBytes, bool
         static Baseline of(Role role) {
             return switch (role) {
                 case LOAD_BALANCER -> new Baseline(72 * MB, 24 * MB, 8 * MB, 0);
-                // These sizes allow for the worst case, in which the backend relays its applications' traffic through a
-                // tunnel. Otherwise it uses at most half of this heap and almost no buffer memory.
+                // These sizes cover the worst case, in which all traffic passes through the backend's tunnel. Without a
+                // tunnel, a backend needs much less.
                 case BACKEND -> new Baseline(60 * MB, 32 * MB, 32 * MB, 2 * MB);
             };
         }
@@ -159,8 +157,8 @@ public record MemoryPlan(long heapBytes, long bufferBytes, long youngBytes, bool
     }
 
     /**
-     * Returns whether the memory available to the JVM is less than the machine has. A VPS that is itself a container
-     * (LXC or OpenVZ) shows its limit in {@code meminfo}, and therefore counts as a machine.
+     * Returns whether a container limits the JVM to less memory than {@code meminfo} reports. This is false on an LXC
+     * or OpenVZ server, where {@code meminfo} already reflects the limit.
      */
     static boolean isContainerLimit(long availableBytes, Path meminfo) {
         try (BufferedReader lines = Files.newBufferedReader(meminfo)) {
@@ -191,8 +189,7 @@ public record MemoryPlan(long heapBytes, long bufferBytes, long youngBytes, bool
 
     /**
      * Returns the default memory limit. A backend always gets the minimum. A load balancer gets a quarter of the
-     * machine's memory, or up to half on a small machine. A machine that is sold with 512 MB reports only 450 to 490
-     * MB, which is still enough for the optimizing compiler.
+     * machine's memory, but at most 1 GB. On a small machine, it may get up to half.
      */
     private static long automatic(Role role, long machineBytes) {
         if (role == Role.BACKEND) {

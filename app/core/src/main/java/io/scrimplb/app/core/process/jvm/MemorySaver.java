@@ -34,8 +34,8 @@ public final class MemorySaver {
     private MemorySaver() {}
 
     /**
-     * Starts a daemon thread that returns unused memory to the operating system. Depending on the memory plan, the
-     * thread also disables the optimizing JIT compiler. Call this early, before that compiler has allocated its memory.
+     * Starts a daemon thread that returns unused memory to the operating system. The thread may also save memory by
+     * disabling the optimizing JIT compiler, so call this early.
      *
      * <p>Does nothing if the user has tuned the JVM with {@code -X} options.
      *
@@ -84,11 +84,7 @@ public final class MemorySaver {
         }
     }
 
-    /**
-     * Shrinks the heap with a full collection, and makes it grow in smaller steps afterwards. The JVM starts with a
-     * large heap. If the heap stayed that size, allocations would soon touch every page, and all of it would occupy
-     * physical memory.
-     */
+    /** Shrinks the JVM's large initial heap to save physical memory, and makes the heap grow in smaller steps. */
     private static void shrinkHeap() {
         HotSpotDiagnosticMXBean jvm = ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
         jvm.setVMOption("MinHeapFreeRatio", "20");

@@ -182,8 +182,8 @@ public record Backup(Instant made, List<Place> places, List<Path> leftOut) {
         }
         ByteBuffer content = null;
         if (about.isRegularFile()) {
-            // Open the file without following any symbolic link below 'top'. We saw no link on the way here, but an
-            // attacker may since have replaced one of the directories with one.
+            // Do not follow symlinks below 'top'. An attacker may have swapped a directory for a symlink since we
+            // checked.
             Path top = path.equals(root) ? Objects.requireNonNull(root.getParent()) : root;
             try (InputStream in = Channels.newInputStream(opener.open(top, path))) {
                 content = readWithin(in, into, root);
@@ -194,8 +194,8 @@ public record Backup(Instant made, List<Place> places, List<Path> leftOut) {
                 about.owner().getName(),
                 about.group().getName(),
                 PosixFilePermissions.toString(about.permissions()),
-                // Do not record a directory's modification time, which changes whenever a temporary file comes or goes.
-                // The backup rereads everything until two passes are identical, and that might never happen.
+                // To get a consistent backup, we read everything until two passes match. Ignore directory timestamps,
+                // which change with every temporary file.
                 content == null ? FileTime.fromMillis(0) : about.lastModifiedTime(),
                 content));
         if (about.isDirectory()) {

@@ -176,10 +176,10 @@ public final class Restoration {
     }
 
     /**
-     * Writes a step's files to the staging directory.
+     * Writes one part of the backup to the staging directory.
      *
-     * @param owner the new owner of the top-level file or directory, typically the service account. Files that had the
-     *     same owner as the top level in the backup get this owner too. All other files keep their owners
+     * @param owner the user who should own the restored files, typically the service account. Files that had a
+     *     different owner than their top directory keep that owner
      */
     private static void write(Step step, Path stage, String owner) throws IOException {
         Backup.Item top = step.place().items().get(0);

@@ -100,9 +100,8 @@ public final class SavedState {
     }
 
     /**
-     * Replaces the in-memory copy of the file's text with a supplier that can regenerate it. After reading the file,
-     * this object keeps such a copy in case the file has to be rewritten, which wastes memory if the file is large.
-     * This call writes nothing.
+     * Drops the in-memory copy of the file to save memory. From now on, {@code text} supplies the content when needed.
+     * This call does not write the file.
      */
     public synchronized void holds(Supplier<String> text) {
         latest = text;

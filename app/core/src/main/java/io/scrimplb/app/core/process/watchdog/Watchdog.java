@@ -39,10 +39,7 @@ public final class Watchdog implements AutoCloseable {
      */
     static final int STUCK_CHECKS = 120;
 
-    /**
-     * The interval between checks is this many times longer while all threads respond and memory is plentiful. This
-     * saves CPU time, because each check wakes every monitored thread.
-     */
+    /** A healthy process is checked ten times less often, because each check wakes every monitored thread. */
     private static final int CALM_CHECKS = 10;
 
     private static final String LOGGING = "org.slf4j.";

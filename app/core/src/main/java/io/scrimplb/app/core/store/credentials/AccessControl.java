@@ -47,10 +47,7 @@ import org.slf4j.LoggerFactory;
  * only for valid members. Thread-safe.
  */
 public final class AccessControl implements Feature, ApiTokens {
-    /**
-     * After the cluster secret is rotated, the backends that were connected with the old secret at that moment have
-     * this long to fetch the new one.
-     */
+    /** The grace period for connected backends to fetch the new cluster secret after a rotation. */
     static final Duration FETCH_TIME = Duration.ofMinutes(10);
 
     private static final String REVOKED =
@@ -149,11 +146,10 @@ public final class AccessControl implements Feature, ApiTokens {
     }
 
     /**
-     * Returns whether a member's credential is still valid. If not, the member's applications must not be served. Does
-     * not block.
+     * Returns whether a member's credential is still valid, so that its applications may be served. Does not block.
      *
-     * <p>A member that joined with the cluster secret can become invalid when {@code rotate()} replaces that secret.
-     * Editing the secret in the configuration file does not count as a rotation.
+     * <p>Members that joined with an old cluster secret still pass this check after the secret is edited in the
+     * configuration file. To lock them out, use {@code rotate()}.
      */
     public boolean admits(MemberFacts facts) {
         CredentialRef credential = facts.credential();
@@ -356,8 +352,8 @@ public final class AccessControl implements Feature, ApiTokens {
     }
 
     /**
-     * Removes a revoked load balancer from the list of those that count towards the quorum. This fails until it has
-     * disconnected, so the removal is retried once a second for up to {@code seconds} seconds.
+     * Stops counting a revoked load balancer towards the quorum. Retries for the given number of seconds, because the
+     * load balancer must disconnect first.
      */
     private void forget(String loadBalancer, int seconds) {
         if (!roster.forget(loadBalancer) && seconds > 0) {
@@ -374,13 +370,10 @@ public final class AccessControl implements Feature, ApiTokens {
     }
 
     /**
-     * Replaces the cluster secret, after recording which backends may fetch the new one.
+     * Replaces the cluster secret. Only currently connected backends may fetch the new secret, because the old one may
+     * have leaked.
      *
-     * <p>Knowing the old secret is not enough to qualify, because it may have leaked. A backend must also be connected
-     * at this moment.
-     *
-     * <p>The secret is replaced without waiting for the other load balancers to receive that list, so that a revoked
-     * member loses access as soon as possible.
+     * <p>To lock out revoked members quickly, the change takes effect without waiting for the other load balancers.
      *
      * @param hosts the hosts of the revoked members. No process on these hosts gets the new secret
      */

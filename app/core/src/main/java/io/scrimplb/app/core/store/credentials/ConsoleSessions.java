@@ -36,11 +36,8 @@ public final class ConsoleSessions {
     static final Duration TICKET_TIME = Duration.ofMinutes(10);
 
     /**
-     * Maximum number of login tickets and sessions that the credential table holds for one group of users. An ended
-     * session counts until its entry is deleted.
-     *
-     * <p>The groups are viewers, operators, and users who log in with a link from {@code scrimp console}. Separate
-     * quotas keep one group from locking out the others.
+     * Maximum number of stored tickets and sessions, including ended ones. Viewers, operators and {@code scrimp
+     * console} links each have their own quota, so no group can lock out another.
      */
     static final int MAX_LINES = 600;
 
@@ -120,9 +117,8 @@ public final class ConsoleSessions {
         String token =
                 access.keys().get(0).sign(new ApiToken(user.name(), role(user), Claims.UNLIMITED, end, random()));
         String id = access.verify(token).orElseThrow().credential().id();
-        // A ticket is good for one session, but two load balancers may redeem it at the same time. In that case the
-        // earlier session wins, so check after replication that ours is still valid. By then we know of any competing
-        // session, because a peer sends us its own sessions before it acknowledges our write.
+        // Someone may redeem a one-time login ticket on two load balancers at once. Only the first session is valid, so
+        // check our session again after replicating it.
         return write(id, Kind.SESSION, user, ticket, end)
                 .thenCompose(stored -> store.worker()
                         .submit(() -> table.find(id)

@@ -49,11 +49,10 @@ public final class CredentialDirectory {
     }
 
     /**
-     * Returns whether a credential is valid. It must not be revoked, and it must be signed with a current or retired
-     * cluster secret.
+     * Returns whether a credential is signed by this cluster and has not been revoked.
      *
-     * <p>If the secret is retired, the credential must also be listed in the table of issued credentials. Otherwise,
-     * anyone who knows that secret could still create new ones.
+     * <p>After the cluster secret is replaced, anyone who knows the old secret can still sign with it. We therefore
+     * accept the old signature only on credentials that we already know.
      */
     boolean isValid(CredentialRef credential) {
         return !table.isRevoked(credential.id())
@@ -93,8 +92,8 @@ public final class CredentialDirectory {
     }
 
     /**
-     * Returns the valid invitations, login tickets, sessions and tokens, oldest first. A join token's expiry only stops
-     * new machines from joining, so an expired token is still listed while machines that joined with it have access.
+     * Returns the valid invitations, login tickets, sessions and tokens, oldest first. An expired join token stays
+     * listed while its machines still have access.
      */
     public List<IssuedCredential> tokens() {
         Instant now = store.now();
@@ -205,11 +204,10 @@ public final class CredentialDirectory {
     }
 
     /**
-     * Resolves the argument of a revoke command to a single credential ID.
+     * Finds the credential that the user wants to revoke, given a name or the start of an ID.
      *
-     * <p>The argument is tried as an ID prefix first, then as a name that the operator assigned, and last as a name
-     * that a member chose for itself. A hostile member therefore cannot make the command ambiguous by copying an ID or
-     * an assigned name.
+     * <p>A hostile machine could name itself after another credential to make the command ambiguous. Names that
+     * machines chose themselves are therefore tried last.
      */
     String idOf(String name, List<MemberListing> members) {
         Map<String, String> byId = new TreeMap<>();
@@ -270,9 +268,8 @@ public final class CredentialDirectory {
     }
 
     /**
-     * Returns whether a member that joined with the cluster secret may still announce applications. It may not if its
-     * credential has been revoked. If its secret has since been retired, the member must be listed in the credential
-     * table or be connected with a current secret.
+     * Returns whether a member that joined with the cluster secret may still announce applications. Its credential must
+     * not be revoked. If that secret has since been replaced, the member must also be one that we already know.
      */
     boolean admitsHolder(CredentialRef credential) {
         boolean rotated =
@@ -282,9 +279,8 @@ public final class CredentialDirectory {
     }
 
     /**
-     * Returns whether a member is connected with this credential, and the credential was signed with a cluster secret
-     * that is still accepted. Such a member may no longer have an entry in the credential table, so the live
-     * connections are searched instead.
+     * Returns whether a machine is currently connected with this credential. The credential must be signed by an
+     * authority that we still accept.
      */
     private boolean isConnected(String credential) {
         Membership joined = cluster.get();

@@ -112,9 +112,8 @@ public final class CredentialProblems implements Feature {
     }
 
     /**
-     * Returns a problem for each long-lived API token that is about to expire. A token whose entire lifetime is a week
-     * or less was meant to be temporary, so its expiry needs no warning. Nor does that of a join token, because the
-     * machines that joined with it keep working.
+     * Warns about API tokens that will expire soon. Temporary tokens, issued for a week or less, are skipped. Join
+     * tokens need no warning, because their machines keep working after expiry.
      */
     static List<Problem> ending(List<IssuedCredential> tokens, Instant now) {
         List<Problem> found = new ArrayList<>();

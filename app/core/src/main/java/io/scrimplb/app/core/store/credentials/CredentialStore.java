@@ -49,9 +49,8 @@ public final class CredentialStore implements Feature {
     @Override
     public void open(FeatureContext context) {
         table.load();
-        // A machine's credential may have been revoked while this load balancer was down, and the routes restored from
-        // disk would still lead to that machine. So do not serve clients until the other load balancers have sent their
-        // revocations.
+        // Fetch the peers' revocations before serving clients. Our saved routes could lead to a machine that was
+        // revoked while we were down.
         replicated.open(context, "waiting for the other load balancers to send their revocations");
     }
 

@@ -31,8 +31,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class CredentialTable {
     /**
-     * The table size at which this load balancer stops issuing credentials. Peers may have issued others in the
-     * meantime, so their entries are accepted until the table reaches twice this size.
+     * We stop issuing credentials at 2,000 entries. Peers may issue more concurrently, so their entries are accepted up
+     * to 4,000.
      */
     static final int MAX_ENTRIES = 2_000;
 
@@ -43,9 +43,8 @@ final class CredentialTable {
     static final Duration KEEP_EXPIRED = Duration.ofDays(7);
 
     /**
-     * How long login tickets and sessions stay in the table after they expire. A ticket can be exchanged for a session
-     * only once, and the session's entry is the only evidence of that exchange. This time must therefore exceed a
-     * ticket's lifetime, or the ticket could be used again.
+     * How long to keep expired login tickets and sessions. A ticket may be used only once, and we recognize a used
+     * ticket by the session that it created. Sessions must therefore be kept for longer than a ticket is valid.
      */
     static final Duration KEEP_SESSIONS = Duration.ofHours(1);
 
@@ -213,8 +212,8 @@ final class CredentialTable {
     }
 
     /**
-     * Returns whether the table contains the given credential, or one that was issued in exchange for it. Only
-     * credentials that are on record in this way remain valid after the cluster secret is rotated.
+     * Returns whether a credential is on record. A join token also counts as recorded if a machine in this table joined
+     * with it. Only recorded credentials survive a rotation of the cluster secret.
      */
     boolean lists(String credential) {
         return find(credential).isPresent() || !machinesOf(credential).isEmpty();

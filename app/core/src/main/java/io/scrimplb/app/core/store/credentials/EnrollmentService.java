@@ -22,17 +22,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Issues and renews machine credentials. A machine gets its first credential in exchange for an invitation or join
- * token. Runs on the credential store's worker.
+ * Issues and renews machine credentials. A new machine must present an invitation or join token. Runs on the credential
+ * store's worker.
  *
- * <p>A machine that already has a credential identifies itself with a certificate. Anyone who knows a former cluster
- * secret could forge such a certificate, so the service also requires the machine's key to be listed in the credential
- * table.
+ * <p>For a renewal, the machine's key must already be on record. A valid certificate is not enough, because anyone with
+ * an old cluster secret can forge one.
  */
 final class EnrollmentService {
     /**
-     * Maximum number of machines that can exchange the same join token for credentials of their own. Further machines
-     * can still join, but must keep using the token, and so lose access when it stops being valid.
+     * Up to 250 machines can exchange the same join token for their own credentials. Any further machines must keep
+     * authenticating with the token itself.
      */
     static final int MAX_MACHINES_OF_TOKEN = 250;
 
@@ -170,10 +169,7 @@ final class EnrollmentService {
                 once ? Optional.empty() : Optional.of(store.now().plus(TOKEN_MACHINE_LIFE)));
     }
 
-    /**
-     * Returns the machine's credential with its lifetime restarted from now. If that would extend it by less than a
-     * day, returns it unchanged, so that repeated requests cannot cause constant disk writes.
-     */
+    /** Extends the credential's lifetime, at most once a day to limit disk writes. */
     private IssuedCredential renew(IssuedCredential machine) {
         Instant end = store.now().plus(TOKEN_MACHINE_LIFE);
         return machine.isExpired(end.minus(Duration.ofDays(1))) ? machine.until(end) : machine;

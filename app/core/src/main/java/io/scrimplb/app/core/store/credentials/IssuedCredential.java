@@ -38,9 +38,8 @@ public record IssuedCredential(
     public static final String LOAD_BALANCER = "lb";
 
     /**
-     * Orders conflicting copies of a credential so that the one to keep comes last. The copy that expires later wins,
-     * so that renewals reach all load balancers. Ties go first to a copy that marks a session as ended, and then to the
-     * older copy.
+     * Sorts conflicting copies of a credential, with the winner last. A renewal beats the original, and an ended
+     * session beats its active copy.
      */
     static final Comparator<IssuedCredential> PRECEDENCE = Comparator.comparing(
                     (IssuedCredential one) -> one.expires().orElse(Instant.MAX))
@@ -119,22 +118,16 @@ public record IssuedCredential(
         return kind == Kind.TOKEN_MACHINE ? parent : id;
     }
 
-    /**
-     * Returns whether this credential belongs to a machine or process, as opposed to being an invitation or token.
-     *
-     * <p>A machine or process needs only its private key to get a new credential. It therefore has access to the
-     * cluster even while it is offline, and must appear in the member lists that operators see.
-     */
+    /** Returns true if this credential belongs to a machine or process, and false for an invitation or token. */
     public boolean isMachine() {
         return kind == Kind.MACHINE || kind == Kind.TOKEN_MACHINE || kind == Kind.PROCESS;
     }
 
     /**
-     * Returns whether this credential was issued under a cluster secret that is acceptable for its kind.
+     * Returns whether this credential was issued under the current cluster secret or an earlier one that we remember.
      *
-     * <p>For most kinds, any of the given secrets will do. A {@code PROCESS} credential exists only to fetch the new
-     * secret after a rotation. It must therefore have been issued under the secret just before the current one, and
-     * must not have expired.
+     * <p>A {@code PROCESS} credential is a temporary pass for use after a change of secret. It is valid only until it
+     * expires or the secret changes again.
      *
      * @param secrets the cluster's secrets, with the current secret last
      */

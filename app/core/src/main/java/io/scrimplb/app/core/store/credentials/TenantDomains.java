@@ -55,8 +55,8 @@ public final class TenantDomains {
     }
 
     /**
-     * Returns the domains that the tenants' valid credentials cover. Also sets a timer to read them again no later than
-     * the next expiry, because the store does not notify its listeners when a credential expires.
+     * Returns the domains covered by the tenants' valid credentials. Also schedules the next read, because the store
+     * sends no notification when a credential expires.
      */
     private Set<String> read() {
         List<IssuedCredential> valid = directory.ofTenants();

@@ -31,11 +31,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Replicates configuration changes to all load balancers. Confined to the store's thread.
  *
- * <p>One load balancer acts as the coordinator. The others forward their edits to it, so that it can reject the second
- * of two competing edits. It sends each accepted change to its peers and waits for their acknowledgements.
- *
- * <p>If the coordinator does not respond, the forwarding load balancer does without that check and commits the edit
- * itself. The coordinator may have committed it too, but committing the same revision twice is harmless.
+ * <p>To detect conflicts, all edits go through one load balancer, the coordinator. If the coordinator does not respond,
+ * we commit the edit ourselves. Committing a revision twice is harmless.
  */
 final class ChangeCoordinator {
     /** How long the coordinator waits for its peers to store a change. */
@@ -219,9 +216,8 @@ final class ChangeCoordinator {
     }
 
     /**
-     * Returns the ID of the coordinator, the load balancer that commits all edits, or empty if this load balancer has
-     * that role. The role belongs to the load balancer that has been in the cluster longest, skipping any that do not
-     * respond.
+     * Returns the ID of the coordinator, or empty if we are the coordinator. The oldest responsive load balancer has
+     * this role and commits all edits.
      */
     private Optional<String> coordinator() {
         return peers.view()
@@ -265,9 +261,8 @@ final class ChangeCoordinator {
     }
 
     /**
-     * Returns the revision to propose for an edit. A retry proposes the same revision as before, because the earlier
-     * attempt may have succeeded, and a new revision would apply the edit twice. A new one is prepared only if a
-     * competing change has made the old one obsolete.
+     * Returns the revision to propose for an edit. Retries reuse the same revision where possible, so that the edit is
+     * not applied twice.
      */
     private Revision revisionFor(Request request) throws StoreException {
         if (request.proposed == null || !(table.knows(request.proposed) || table.follows(request.proposed))) {
@@ -316,9 +311,8 @@ final class ChangeCoordinator {
     }
 
     /**
-     * Returns the error to report for a refused edit. An edit can be sent more than once, and a load balancer that
-     * never answered may have saved it despite the final refusal. If there is such a load balancer, the result is an
-     * "outcome unknown" error. Otherwise it is {@code refusal}.
+     * Returns the error to report for a refused edit. If an earlier attempt got no reply, the edit may have been saved
+     * after all. We then report the outcome as unknown.
      */
     private static StoreException unlessInDoubt(Request request, StoreException refusal) {
         return !request.inDoubt.isEmpty()

@@ -111,8 +111,8 @@ final class DocumentHistory {
             if (replaced.contains(revision.id())) {
                 count++;
                 chars += revision.content().map(String::length).orElse(0);
-                // Superseded revisions are visited newest first. Drop the first one that exceeds a limit and all that
-                // follow it, so that every load balancer cuts off the history at the same point.
+                // Keep only the newest past revisions that fit the limits. Leave no gaps, so that all load balancers
+                // keep the same history.
                 full |= count > MAX_REVISIONS || chars > MAX_CHARS;
                 if (full) {
                     continue;
@@ -190,12 +190,10 @@ final class DocumentHistory {
     }
 
     /**
-     * Returns whether revision {@code id} is the current revision, or leads to it through plain edits alone, with no
-     * merges.
+     * Returns whether revision {@code id} is the current revision, or leads to it through ordinary edits.
      *
-     * <p>A save needs confirmation from a majority of load balancers, and each confirms it only if this method returns
-     * true. In any one history, that cannot hold for both of two concurrent revisions, so at most one of them gets a
-     * majority.
+     * <p>A load balancer checks this before confirming a save. If two users save conflicting edits at once, only one
+     * edit can thus be confirmed by a majority.
      */
     boolean isUncontested(String id) {
         Optional<Revision> step = Optional.of(current());
@@ -208,8 +206,8 @@ final class DocumentHistory {
     }
 
     /**
-     * Returns the revision with the given id, unless a later revision has superseded it. The result is thus either the
-     * current revision or a concurrent edit whose conflict with it is still unresolved.
+     * Looks up the current revision or an unresolved conflicting revision by id. Returns empty for a superseded
+     * revision.
      */
     Optional<Revision> head(String id) {
         return revision(id).filter(revision -> !replaced.contains(id));

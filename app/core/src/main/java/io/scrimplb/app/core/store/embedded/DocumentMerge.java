@@ -39,10 +39,7 @@ final class DocumentMerge {
 
     private final Side second;
 
-    /**
-     * The edits that the merge discards because of conflicts. Maps a revision to the keys for which another revision's
-     * value was chosen.
-     */
+    /** The edits that lost a conflict in this merge. Maps each losing revision to its overridden keys. */
     private final Map<Revision, List<String>> lost = new LinkedHashMap<>();
 
     private DocumentMerge(DocumentHistory later, DocumentHistory earlier) {
@@ -63,9 +60,8 @@ final class DocumentMerge {
         if (!own.knows(other.current().id()) && !other.knows(own.current().id())) {
             boolean ownIsLater = Revision.PRECEDENCE.compare(own.current(), other.current()) > 0;
             DocumentMerge merge = ownIsLater ? new DocumentMerge(own, other) : new DocumentMerge(other, own);
-            // Merge only if each history has a user's edit that the other lacks. If one history's only new revisions
-            // are the results of earlier merges, let the other replace it. Merging those too would create yet another
-            // revision for the peers to merge, without end.
+            // Merge only if users have edited both copies of the document; otherwise, just keep one copy. Every merge
+            // creates a new revision, so two peers could keep merging each other's results forever.
             if (!merge.second.edited) {
                 replaced.add(merge.second.current.id());
             } else if (!merge.first.edited) {
@@ -130,9 +126,8 @@ final class DocumentMerge {
         }
         boolean oneWins = Revision.PRECEDENCE.compare(oneWriter.get(), otherWriter.get()) > 0;
         Revision loser = oneWins ? otherWriter.get() : oneWriter.get();
-        // Record the conflict with a revision from which the discarded value can be recovered. The revision that last
-        // wrote the value is best, because every load balancer picks the same one. But if the value was merged from
-        // several edits, that revision has only part of it, so use the losing history's current revision.
+        // Both sides changed this key, so one value is discarded. Remember a revision from which the operator can
+        // recover it. Prefer the revision that set the value, because all load balancers agree on that one.
         boolean hasValue = json(loser).at(key).equals(oneWins ? other : one);
         lost.computeIfAbsent(hasValue ? loser : (oneWins ? second : first).current, any -> new ArrayList<>())
                 .add(key);

@@ -113,13 +113,11 @@ final class DocumentTable {
     /**
      * Creates the revision for an edit without committing it.
      *
-     * <p>An edit that leaves the content unchanged normally still gets a new revision. Another load balancer may have
-     * made an earlier change that has not arrived here yet, and the edit must override that change.
+     * <p>Saving unchanged content also creates a revision, in order to override earlier edits that have not reached us
+     * yet.
      *
-     * <p>There is one exception, which keeps a script from flooding the history. The current revision is reused if it
-     * was created by an identical no-op edit and all load balancers are connected.
-     *
-     * @return the new revision, or the current revision if it is reused
+     * @return the new revision. If unchanged content is saved repeatedly while all load balancers are connected, the
+     *     current revision is reused
      */
     Revision prepare(Edit edit, Roster roster) throws StoreException {
         Optional<DocumentHistory> history = history(edit.key());
@@ -204,10 +202,8 @@ final class DocumentTable {
     }
 
     /**
-     * Checks whether this load balancer can confirm that it has saved a revision as submitted. It cannot if writing to
-     * disk failed, or if the revision had to be merged with a concurrent change.
-     *
-     * @return the reason for not confirming, or empty if there is none
+     * Returns why a revision was not saved as submitted: a disk error, or a merge with a concurrent change. Returns
+     * empty on success.
      */
     Optional<String> objection(Revision revision) {
         boolean uncontested = history(revision.key())
@@ -225,9 +221,8 @@ final class DocumentTable {
     }
 
     /**
-     * Returns whether {@code revision} can be added without a merge. This requires the document's current revision to
-     * be one of its parents. A revision that resolves conflicts also has the conflicting revisions as parents, and
-     * those must still be unresolved here.
+     * Returns whether {@code revision} builds directly on our latest revision and needs no merge, like a fast-forward
+     * in Git.
      */
     boolean follows(Revision revision) {
         List<String> parents = revision.parents();

@@ -38,8 +38,8 @@ import org.slf4j.LoggerFactory;
 public final class EmbeddedStore implements ConfigStore {
 
     /**
-     * The overall timeout for {@link #save}. A save waits for the coordinating load balancer and for the disk. The
-     * first wait has its own limit of eight seconds, so this timeout should expire only if the disk hangs.
+     * Keeps {@link #save} from blocking forever if the disk hangs. It exceeds the eight seconds that a save may spend
+     * waiting for the coordinating load balancer.
      */
     private static final long SAVE_SECONDS = 15;
 

@@ -87,8 +87,8 @@ final class RevisionCodec {
     static String write(DocumentHistory history) {
         List<Revision> revisions = history.revisions();
         StringBuilder text = new StringBuilder();
-        // The first line lists the IDs of replaced revisions. Every revision replaces its parents, so omit the IDs that
-        // appear as parents on the following lines.
+        // The first line of the output lists the revisions that have been replaced. Leave out the parents of stored
+        // revisions, since having a child already shows that a revision was replaced.
         Set<String> parents = new HashSet<>();
         revisions.forEach(revision -> parents.addAll(revision.parents()));
         List<String> forgotten =
@@ -113,8 +113,7 @@ final class RevisionCodec {
         }
         Optional<DocumentHistory> history = DocumentHistory.of(key, revisions, replaced);
         if (history.isEmpty()) {
-            // All readable revisions are marked as replaced, so the current one must have been lost. Ignore the marks,
-            // which makes the newest remaining revision current.
+            // The current revision is lost, so fall back to the newest readable one.
             history = DocumentHistory.of(key, revisions, List.of());
         }
         return new Read(history, damaged);

@@ -25,8 +25,8 @@ import java.util.concurrent.CompletableFuture;
  */
 final class SharedDocuments implements TableStorage<DocumentHistory> {
     /**
-     * Defines the replicated table of document histories. The timeout is needed because a peer may never answer. It may
-     * be hung, or it may not have this table because it keeps its configuration in a database.
+     * Settings for copying configuration documents between load balancers. A peer that keeps its configuration in a
+     * database never answers these requests, so they time out after ten seconds.
      */
     static final TableDefinition<DocumentHistory> DEFINITION = TableDefinition.of(
                     "config", RevisionCodec.HISTORIES, history -> history.key().toString(), DocumentHistory::digest)
@@ -34,15 +34,14 @@ final class SharedDocuments implements TableStorage<DocumentHistory> {
             .withTimeout(Duration.ofSeconds(10));
 
     /**
-     * When this load balancer first meets a peer, it fetches the documents that differ. Once it has received this many,
-     * it considers its configuration badly out of date, and reports "not ready" until the fetch is complete.
+     * If a newly connected peer has updates for 16 or more configuration documents, we report "not ready" while
+     * fetching them.
      */
     static final int FAR_BEHIND = 16;
 
     /**
-     * How long a starting load balancer waits to reach a majority of the known load balancers, which may have a newer
-     * configuration. If the time runs out, it proceeds with its own copy. The wait is long enough for load balancers
-     * that start together to find each other.
+     * How long to wait at startup for a majority of the load balancers, in case our configuration is outdated. After
+     * this timeout, we use the local copy.
      */
     static final long MEETING_MILLIS = 3_000;
 

@@ -56,9 +56,8 @@ final class DatabaseLedgerStore implements LedgerStore, AutoCloseable {
     }
 
     /**
-     * Writes any pending ledger update, and then acquires or renews the database lease that the master orchestrator
-     * needs in order to add and remove machines. This method blocks. Call it at each heartbeat, always from the same
-     * thread.
+     * Saves any pending ledger update, then acquires or renews the database lease. Only the lease holder may add and
+     * remove machines. This method blocks. Call it at each heartbeat, always from the same thread.
      *
      * @param master whether this orchestrator is the master. If false, the database is not contacted
      */

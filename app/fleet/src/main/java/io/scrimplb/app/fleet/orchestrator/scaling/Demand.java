@@ -70,9 +70,8 @@ record Demand(Kind kind, String reason) {
     }
 
     /**
-     * Returns whether removing a machine would raise the rule's metric so much that a machine would be added again. The
-     * prediction spreads the same load over one machine fewer. Latency, memory and custom queries cannot be predicted
-     * that way, so for them the result is always false.
+     * Predicts whether removing a machine will immediately trigger a scale-up. For example, three machines at 60% CPU
+     * become two at 90%. Always false for latency, memory and custom queries, which do not scale this way.
      */
     private static boolean wouldReturn(Rule rule, double value, int serving) {
         boolean divided = rule.metric()

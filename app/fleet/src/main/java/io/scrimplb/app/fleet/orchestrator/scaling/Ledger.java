@@ -32,8 +32,8 @@ record Ledger(
     static final Ledger EMPTY = new Ledger(new Version(0, 0), List.of(), Map.of(), Set.of());
 
     /**
-     * Maximum number of machines in a ledger. Together with {@code MAX_BALANCERS}, it keeps the encoded ledger within
-     * one cluster message, at 130 characters per machine and 120 per load balancer.
+     * The whole ledger must fit in one cluster message, so its lists are limited. An entry takes about 130 characters
+     * for a machine and 120 for a load balancer.
      */
     static final int MAX_MACHINES = 250;
 
@@ -64,8 +64,8 @@ record Ledger(
 
     enum State {
         /**
-         * The orchestrator has decided to create the machine. This state does not tell whether the provider has
-         * received the request. The request is therefore never repeated, since that could create a second machine.
+         * The orchestrator has decided to create the machine, and may already have asked the provider. The request is
+         * never repeated, to avoid creating a second machine.
          */
         ORDERED,
         RUNNING,

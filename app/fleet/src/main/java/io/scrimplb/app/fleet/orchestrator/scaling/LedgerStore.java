@@ -9,12 +9,11 @@ import java.util.Optional;
  */
 interface LedgerStore {
     /**
-     * Returns the ledger, which lists the provisioned machines. Returns empty if this orchestrator may not write to the
-     * ledger, or if a change it has proposed is not yet stored durably. In that case it must not add or remove
-     * machines.
+     * Returns the list of provisioned machines, or empty if we must not add or remove machines right now. The result is
+     * empty while we lack write access or a write is pending.
      *
-     * <p>The ledger's version contains a term number, which identifies the current master orchestrator. Pass this
-     * number to the machine provider, so that the provider can reject late calls from a former master.
+     * <p>The list carries the number of the current election term. Include this number in calls to the machine
+     * provider, so that the provider can reject calls from a former master.
      */
     Optional<Ledger> held();
 

@@ -40,9 +40,8 @@ record LoadSnapshot(
     }
 
     /**
-     * Returns the members of a scaling group: either those that host its application, or the load balancers that serve
-     * clients. A load balancer is assumed to serve clients unless its load report says otherwise, so that a missing
-     * report does not cause a replacement machine to be ordered.
+     * Returns the members of a scaling group: an application's hosts, or the load balancers that serve clients. A load
+     * balancer with no load report still counts, to avoid ordering a needless replacement.
      */
     List<Member> membersOf(Group group) {
         if (group.application().isPresent()) {
@@ -101,8 +100,7 @@ record LoadSnapshot(
         if (known.length == 0 || serving.isEmpty()) {
             return Optional.empty();
         }
-        // When measuring the load balancers themselves, count those that have sent no report. Their load is unknown and
-        // could be high, so the result is marked as incomplete if there are any.
+        // A load balancer that has not reported could be busy, so any missing report makes the result incomplete.
         long silent = group.application().isPresent()
                 ? 0
                 : loadBalancers().filter(member -> report(member).isEmpty()).count();

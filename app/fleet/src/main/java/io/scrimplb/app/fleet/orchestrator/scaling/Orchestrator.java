@@ -47,9 +47,8 @@ public final class Orchestrator implements AutoCloseable {
     private static final Duration CLOSE_LIMIT = Duration.ofSeconds(1);
 
     /**
-     * How long a request to exclude a departing load balancer from DNS remains in effect. The master orchestrator
-     * renews the request every second. If the master fails, the last request must stay in effect until a new master
-     * takes over.
+     * Before removing a load balancer, the master orchestrator repeatedly asks to keep it out of DNS. Each request is
+     * valid for one minute, which leaves enough time to replace a failed master.
      */
     private static final Duration OUT_OF_DNS = Duration.ofMinutes(1);
 
@@ -164,8 +163,8 @@ public final class Orchestrator implements AutoCloseable {
         boolean fresh = roles.isMaster() && !master;
         master = roles.isMaster();
         Set<String> orchestrators = roles.orchestrators();
-        // Send every heartbeat to the other orchestrators. Once the roles have settled, the remaining load balancers
-        // get only one per round, in case they run an orchestrator that we have not heard from.
+        // Send every heartbeat to the known orchestrators. Occasionally include all other load balancers, in case one
+        // of them has started an orchestrator.
         topics.heartbeats.send(
                 peers.otherIds().stream()
                         .filter(id -> round || !roles.isSettled() || orchestrators.contains(id))
@@ -323,9 +322,8 @@ public final class Orchestrator implements AutoCloseable {
     }
 
     /**
-     * Makes the master orchestrator stop waiting for absent members. Scaling can be held up because too many load
-     * balancers are unreachable, or because the previous master's list of machines has not arrived. This method ends
-     * both waits. It does nothing unless this orchestrator is the master.
+     * Lets scaling continue without waiting for unreachable load balancers or for the previous master's list of
+     * machines. Has an effect only on the master orchestrator.
      *
      * @return whether this orchestrator is the master
      */
@@ -341,9 +339,8 @@ public final class Orchestrator implements AutoCloseable {
     }
 
     /**
-     * Stops the orchestrator, without cancelling a pending request to the hosting provider to create or remove a
-     * machine. Such a request is recorded before it is sent, so the orchestrator that takes over will know about the
-     * machine.
+     * Stops the orchestrator. Pending requests to create or remove machines continue. They are already recorded, so the
+     * next master will know about them.
      */
     @Override
     public void close() {

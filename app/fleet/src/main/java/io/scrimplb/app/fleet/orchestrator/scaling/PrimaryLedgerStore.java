@@ -9,12 +9,11 @@ import java.util.Optional;
 import java.util.function.LongSupplier;
 
 /**
- * Stores the ledger, the list of machines ordered from providers, on the primary orchestrator's disk. Used in clusters
- * without a database. Not thread-safe.
+ * Stores the list of machines that autoscaling has created, for clusters without a database. The primary orchestrator
+ * keeps the list on disk, and the others keep copies. Not thread-safe.
  *
- * <p>The other orchestrators keep replicas, which may lack the latest orders. When one of them becomes the primary, it
- * therefore postpones scaling until any such machines have had time to boot and join the cluster. It also adds the
- * machines listed in the other replicas to its ledger, without ordering them again.
+ * <p>A copy may lack the newest machines. A new primary therefore waits for any such machines to join, so that it does
+ * not create them again.
  */
 final class PrimaryLedgerStore implements LedgerStore {
     /**
@@ -55,8 +54,8 @@ final class PrimaryLedgerStore implements LedgerStore {
 
     /**
      * @param name the name of this member
-     * @param epochMillis the wall clock. Each new writer of the ledger needs a higher term number than its
-     *     predecessors. Basing the number on the time achieves this even if all records of earlier terms are lost
+     * @param epochMillis the wall clock, used to keep election term numbers increasing even after all saved state is
+     *     lost
      */
     PrimaryLedgerStore(
             OrchestratorConfig config,
@@ -68,7 +67,7 @@ final class PrimaryLedgerStore implements LedgerStore {
         this.roles = roles;
         this.disk = disk;
         this.epochMillis = epochMillis;
-        // If the configuration names no primary, which is allowed only in a dry run, this orchestrator takes that role.
+        // A dry run may have no primary configured. In that case, this orchestrator acts as the primary.
         this.primaryName = config.primary().orElse(name);
         this.primary = primaryName.equals(name);
         this.waitMillis = config.groups().stream()
@@ -109,14 +108,13 @@ final class PrimaryLedgerStore implements LedgerStore {
     }
 
     /**
-     * Decides whether this orchestrator may now write to the ledger, which records the machines that have been ordered.
-     * Then saves any changes to disk, which may block. Only the elected master may write, so call {@code
-     * OrchestratorRoles.tick} first to bring the election up to date.
+     * Checks whether this orchestrator may change the list of machines, and saves the list to disk. May block. The
+     * check depends on the election result, so call {@code OrchestratorRoles.tick} first.
      */
     void tick(long now) {
         if (!primary || !roles.isMaster()) {
-            // Give up the right to write the ledger if another orchestrator has been elected master, but keep it while
-            // there is no master. This leaves a single writer after a network partition in which each side had its own.
+            // Give up write access once another orchestrator has been elected. Otherwise, two orchestrators could keep
+            // writing after a network partition heals.
             writer &= roles.master().isEmpty();
             term = 0;
             waitingSince = now;

@@ -43,14 +43,14 @@ final class Scaler {
     private static final long GAP_MILLIS = 5_000;
 
     /**
-     * A machine is added once enough time under high load has accumulated. Each second of normal load subtracts this
-     * many seconds from that total, so that occasional spikes never add up.
+     * Each second of normal load cancels three seconds of high load. This keeps occasional spikes from adding up and
+     * triggering a new machine.
      */
     private static final int PAUSE_WEIGHT = 3;
 
     /**
-     * If a machine could not be created and the need for it then passes, the warning about the failure expires after
-     * this time.
+     * We show a warning when the hosting provider fails to create a machine. If we no longer need the machine, the
+     * warning disappears after an hour.
      */
     private static final long UNWANTED_MILLIS = 3_600_000;
 
@@ -195,9 +195,8 @@ final class Scaler {
         removalTried.keySet().retainAll(own);
         List<Member> present = new ArrayList<>(members);
         for (Machine machine : own) {
-            // A machine is removed if it stays absent from the cluster for too long. Restart its timer if it is
-            // present. Also restart it if our view is unreliable, because our last check was too long ago or we cannot
-            // reach most load balancers.
+            // Track how long the machine has been missing. Restart the timer whenever our own view of the cluster is
+            // unreliable, to avoid removing a working machine.
             if (gap || !seesMost || (machine.state() == State.RUNNING && isPresent(machine, members))) {
                 since.remove(machine);
             }

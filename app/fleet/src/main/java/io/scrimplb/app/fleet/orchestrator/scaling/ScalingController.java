@@ -36,9 +36,8 @@ final class ScalingController {
     private final Map<String, Scaler> scalers = new LinkedHashMap<>();
     private final Map<String, Long> balancersSeen = new HashMap<>();
     /**
-     * Each group's demand for machines while scaling is suspended, for example during a database outage. It is only
-     * displayed, and is deliberately tracked outside the scalers. If they recorded a peak during the suspension, they
-     * could order machines for it when scaling resumes, after the peak has passed.
+     * Each group's demand for machines while scaling is suspended, for display only. We track it separately, so that a
+     * past load peak cannot add machines when scaling resumes.
      */
     private final Map<String, Demand> watched = new LinkedHashMap<>();
 
@@ -62,12 +61,11 @@ final class ScalingController {
     }
 
     /**
-     * Performs the next scaling step. Called by the master orchestrator at each heartbeat. A decision to create or
-     * remove a machine must be saved in the ledger before it is carried out, so one call makes the decision and a later
-     * call returns it.
+     * Decides whether to add or remove a machine. The master orchestrator calls this at each heartbeat. Each decision
+     * must be stored before it is carried out, so it is returned only by a later call.
      *
-     * @return a request to create or remove a machine, if any. Send it to the provider immediately, and pass the result
-     *     to {@link #finished}
+     * @return the request to send to the provider, if any. Send it immediately, and pass the result to {@link
+     *     #finished}
      */
     Optional<Scaler.Call> tick(LoadSnapshot snapshot, long now) {
         Ledger held = store.held().orElse(null);
@@ -103,11 +101,10 @@ final class ScalingController {
     }
 
     /**
-     * Returns whether {@code step} is an order for a machine that has been recorded in the ledger. An order is always
-     * recorded first, and sent to the provider afterwards.
+     * Returns whether we have recorded a decision to create a machine, but have not yet called the provider.
      *
-     * <p>We must send it even if the master changed between those two actions. Other orchestrators never will, because
-     * they assume that a recorded order has been sent.
+     * <p>We must make that call even if another orchestrator has taken over. Our successor sees the record and assumes
+     * that the call was made.
      */
     private boolean isUnsentOrder(Scaler.Step step) {
         return step.call()
@@ -163,11 +160,10 @@ final class ScalingController {
     }
 
     /**
-     * Handles an operator's request to stop counting the currently unreachable load balancers as part of the cluster.
-     * The remaining load balancers can then form the majority that scaling requires.
+     * Scaling requires a majority of the load balancers to be reachable. This method lets the operator stop counting
+     * the unreachable ones, so that scaling can resume.
      *
-     * <p>The change has to be saved in the ledger. If the ledger is unavailable, the request is dropped, because
-     * applying it later might exclude load balancers that the operator did not mean.
+     * <p>The call has no effect while the stored scaling state is unavailable.
      */
     void forgetAbsent() {
         forget = true;

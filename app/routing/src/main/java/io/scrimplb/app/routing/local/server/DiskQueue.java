@@ -138,14 +138,12 @@ public final class DiskQueue implements Executor {
     }
 
     /**
-     * Runs {@code work} on a disk thread for the request that {@code call} represents. Must be invoked on that
-     * request's event loop.
+     * Runs a request's {@code work} on a disk thread. Call this on the request's event loop. If the work times out, the
+     * request gets a 503.
      *
-     * <p>As long as the event loop is alive, exactly one of {@code done} and {@code failed} runs, through {@code
-     * call.execute} and never while {@code work} is running. This holds even if the request has ended, so that the
-     * callback can free resources. If the event loop has shut down, the queue frees the result instead.
-     *
-     * <p>If the work is not finished within the timeout, the queue answers the request with 503.
+     * <p>Afterwards, exactly one of {@code done} and {@code failed} runs on the event loop, even if the request has
+     * ended. The callback never overlaps the work, so it can safely free resources. After event loop shutdown, the
+     * queue frees the result instead.
      *
      * @param failed receives an {@link UnavailableException} if the work was never started
      */
@@ -169,8 +167,8 @@ public final class DiskQueue implements Executor {
     }
 
     /**
-     * Queues a background task. The queue serves clients in round-robin order, and all background tasks together count
-     * as one client. The queue's size limits do not apply, so the caller must limit the number of such tasks.
+     * Queues a background task. Together, background tasks get the same share of the disk as one client. The caller
+     * must limit their number, because the queue's size limits do not apply.
      */
     public void executeInTurn(Runnable step) {
         add(BACKGROUND, step);
@@ -249,7 +247,8 @@ public final class DiskQueue implements Executor {
     /** Waits for the next task. Returns null if the current thread should end. */
     private synchronized @Nullable Runnable take() {
         busySinceNanos.remove(Thread.currentThread());
-        // Idle threads are woken in rotation, so periodic tasks would keep any number of them alive.
+        // If there are too many threads, exit without waiting for more work. Otherwise, periodic tasks could keep every
+        // thread from ever reaching its idle timeout.
         boolean surplus = threads - busySinceNanos.size() > MAX_THREADS;
         long deadline = System.nanoTime() + (surplus ? 0 : IDLE_NANOS);
         try {

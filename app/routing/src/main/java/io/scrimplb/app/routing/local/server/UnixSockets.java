@@ -73,9 +73,7 @@ public final class UnixSockets {
         if (reachesEngine) {
             refuseLinkToEngine(socket, real, engines);
             if (real.equals(base)) {
-                // The symlink check normally covers only the part of the path below an allowed directory. No such
-                // directory applies here, so check the entire path. Any link could lead to the container engine's
-                // socket.
+                // Check the entire path for symlinks, because any link could lead to the container engine's socket.
                 base = Objects.requireNonNull(real.getRoot());
             }
         }
@@ -143,11 +141,10 @@ public final class UnixSockets {
     }
 
     /**
-     * Verifies, after connecting, that no part of the socket's path was a symlink at the time of the connection.
+     * Fails if an attacker may have briefly swapped part of the socket's path for a symlink while we connected.
      *
-     * <p>An attacker could briefly replace a file with a link and then restore the file. That would update the ctime of
-     * both the file and its directory, so this method fails if both are recent. Each file is examined before its
-     * directory, which also catches a swap made during the check.
+     * <p>Such a swap updates the change time (ctime) of both the swapped entry and its parent directory. We read each
+     * parent after its child, so that a swap during this check is noticed too.
      */
     private static void requireUnchanged(Path real, Path base, Instant since) throws IOException {
         boolean changedBelow = false;
@@ -165,9 +162,8 @@ public final class UnixSockets {
     }
 
     /**
-     * Schedules a retry if {@link #connect} failed because a file in the socket's path had just changed. Connecting is
-     * refused in that case to prevent symlink attacks, but often the application has merely restarted and recreated its
-     * socket. Retries stop after about two seconds.
+     * Schedules a retry if {@link #connect} failed because the socket file had just changed. Such a change could be a
+     * symlink attack, but often the application has simply restarted. Retries stop after about two seconds.
      *
      * @param retries the number of retries so far
      * @return true if a retry was scheduled

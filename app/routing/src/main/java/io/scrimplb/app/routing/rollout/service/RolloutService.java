@@ -36,11 +36,8 @@ import org.slf4j.LoggerFactory;
  */
 public final class RolloutService implements Feature, TableStorage<RolloutMessage> {
     /**
-     * The settings for replicating rollout state between load balancers.
-     *
-     * <p>A synchronization fetches all of a peer's entries, even those with no new decision, because each entry also
-     * says which versions the peer is serving. Its timeout is short, because client requests may be waiting for the
-     * result. It runs only rarely, since peers also push their entries every few seconds.
+     * Configures how load balancers share rollout state. A full synchronization every ten minutes is enough, because
+     * peers also push updates every few seconds.
      */
     private static final TableDefinition<RolloutMessage> DEFINITION = TableDefinition.of(
                     "rollout",
@@ -157,8 +154,8 @@ public final class RolloutService implements Feature, TableStorage<RolloutMessag
                     .thenRun(() -> asking = false);
         }
         for (Member gone : view.left()) {
-            // Forget what the departed peer has reported. Do this on the worker, whose queue may still hold messages
-            // from that peer. If they were processed afterwards, they would bring its reports back.
+            // Forget the departed peer's reports. Queue this behind the peer's remaining messages, so that a late
+            // message cannot restore a report.
             worker.execute(() -> {
                 var unused = control.change(registry -> rollouts.left(gone.id()) && registry.rolloutsChanged());
             });
@@ -208,8 +205,8 @@ public final class RolloutService implements Feature, TableStorage<RolloutMessag
     }
 
     /**
-     * Sends the rollout state to the other load balancers and saves it, without waiting for the next tick. When a
-     * version stops responding, they may hold client requests until we confirm the outage, and only then fail over.
+     * Publishes and saves the rollout state without waiting for the next tick. This speeds up failover, because other
+     * load balancers may be waiting for us to confirm an outage.
      */
     private void publishSoon() {
         if (!publishing) {

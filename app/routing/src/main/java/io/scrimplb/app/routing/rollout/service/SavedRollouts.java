@@ -52,8 +52,8 @@ public final class SavedRollouts {
 
     private String text(List<RolloutMessage> messages) {
         StringBuilder text = new StringBuilder(cluster.text()).append('\n');
-        // Rollouts that do not fit in the file are dropped. Start with those on which an operator has made a decision,
-        // such as a rollback, so that tenants cannot crowd them out by creating many rollouts.
+        // The file's size is limited, so write the latest decisions first. Tenants must not crowd out an operator's
+        // rollback by creating many rollouts.
         List<RolloutMessage> decidedFirst = new ArrayList<>(messages);
         decidedFirst.sort(Comparator.comparingLong(message -> -message.state().decidedAt()));
         for (RolloutMessage message : decidedFirst) {
