@@ -124,7 +124,9 @@ public final class MemberNetwork implements AutoCloseable {
             connections.sweep(now);
             trust.ifPresent(monitor -> monitor.sweep(now));
             links.check();
-            boolean isAlone = !afterSweep.getAsBoolean() && connections.isEmpty();
+            boolean isAlone = !afterSweep.getAsBoolean()
+                    && connections.isEmpty()
+                    && (trust.isEmpty() || trust.get().isIdle());
             watch.sweep(alone);
             if (isAlone != alone) {
                 scheduleSweeps(isAlone);

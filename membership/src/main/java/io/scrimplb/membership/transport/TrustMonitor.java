@@ -139,9 +139,14 @@ final class TrustMonitor implements TrustPort {
         }
     }
 
+    /** Returns whether there is no connection or tunnel to check. */
+    boolean isIdle() {
+        return peers.isEmpty() && tunnels.isEmpty() && proofs.isEmpty();
+    }
+
     /** Checks the credentials of all connections and tunnels. Must be called periodically. */
     void sweep(long now) {
-        if (peers.isEmpty() && tunnels.isEmpty() && proofs.isEmpty()) {
+        if (isIdle()) {
             return;
         }
         peers.keySet().removeIf(MemberConnection::closed);

@@ -28,6 +28,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -109,6 +110,21 @@ final class TunnelPortTest {
 
         assertThat(dial(backend, accepting(Credentials.of(secret, null))))
                 .isEqualTo(MemberAddress.id(backend.address()));
+    }
+
+    /** The sweep closes the tunnels of revoked members. A member that is alone needs at least 10 seconds for six. */
+    @Test
+    void aTunnelWithoutAClusterConnectionIsCheckedAtTheUsualRate() throws Exception {
+        MemberNetwork loadBalancer = accepting(Credentials.of(secret, null));
+        dial(member(Role.BACKEND, token()), loadBalancer);
+        CountDownLatch sweeps = new CountDownLatch(6);
+
+        loadBalancer.onSweep(() -> {
+            sweeps.countDown();
+            return false;
+        });
+
+        assertThat(sweeps.await(9, TimeUnit.SECONDS)).isTrue();
     }
 
     @Test

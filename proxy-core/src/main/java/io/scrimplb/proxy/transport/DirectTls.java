@@ -1,8 +1,8 @@
 package io.scrimplb.proxy.transport;
 
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.Unpooled;
-import io.netty.buffer.UnpooledByteBufAllocator;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.handler.ssl.SslHandler;
@@ -26,7 +26,12 @@ final class DirectTls {
     /** The buffer size, which is enough for a full batch of HTTP/2 frames. */
     private static final int BYTES = SendBuffer.BATCH_BYTES + RECORD_SPACE_BYTES;
 
+    private final ByteBufAllocator memory;
     private ByteBuf records = Unpooled.EMPTY_BUFFER;
+
+    DirectTls(ByteBufAllocator memory) {
+        this.memory = memory;
+    }
 
     /**
      * Encrypts and sends as much as possible of {@code first} and then {@code second}, advancing their reader indexes.
@@ -42,13 +47,7 @@ final class DirectTls {
             return false;
         }
         SslHandler tls = (SslHandler) context.handler();
-        if (!tls.handshakeFuture().isSuccess()) {
-            return false;
-        }
-        if (records.capacity() == 0) {
-            records = UnpooledByteBufAllocator.DEFAULT.directBuffer(BYTES, BYTES);
-        }
-        if (!records.hasMemoryAddress()) {
+        if (!tls.handshakeFuture().isSuccess() || !prepareBuffer()) {
             return false;
         }
         try {
@@ -66,6 +65,20 @@ final class DirectTls {
         } finally {
             records.clear();
         }
+    }
+
+    /** Allocates the buffer on first use, and returns whether it is usable. */
+    private boolean prepareBuffer() {
+        if (records.capacity() == 0) {
+            try {
+                records = memory.directBuffer(BYTES, BYTES);
+            } catch (OutOfMemoryError e) {
+                // The TLS handler needs less memory. If the error propagated, the caller would drop the data and leave
+                // a gap in the output of an open connection.
+                return false;
+            }
+        }
+        return records.hasMemoryAddress();
     }
 
     /**
@@ -95,6 +108,8 @@ final class DirectTls {
      *
      * <p>Progress is only noticed when a whole buffer has been sent. We therefore use small buffers, so that a slow
      * client does not look stalled.
+     *
+     * <p>This can make the channel unwritable between two pieces. Handlers must not write in response to that event.
      */
     private void queueUnsent(ChannelHandlerContext tls) {
         while (records.isReadable()) {

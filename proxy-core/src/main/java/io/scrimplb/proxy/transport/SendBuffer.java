@@ -230,7 +230,7 @@ public final class SendBuffer {
             return false;
         }
         if (tls == null) {
-            tls = new DirectTls();
+            tls = new DirectTls(UnpooledByteBufAllocator.DEFAULT);
         }
         return tls.send(socket, first, second);
     }

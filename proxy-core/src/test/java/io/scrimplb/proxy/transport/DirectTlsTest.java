@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.netty.bootstrap.Bootstrap;
+import io.netty.buffer.AbstractByteBufAllocator;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.epoll.EpollSocketChannel;
@@ -61,8 +64,34 @@ final class DirectTlsTest {
 
                     assertThat(peer.getInputStream().readNBytes(data.length)).isEqualTo(data);
                 }
+                loop.executor()
+                        .submit(() -> leavesDataToTheHandlerWithoutMemory((EpollSocketChannel) channel))
+                        .sync();
             }
         }
+    }
+
+    private static void leavesDataToTheHandlerWithoutMemory(EpollSocketChannel channel) {
+        DirectTls starved = new DirectTls(new AbstractByteBufAllocator() {
+            @Override
+            protected ByteBuf newHeapBuffer(int capacity, int maxCapacity) {
+                throw new OutOfMemoryError();
+            }
+
+            @Override
+            protected ByteBuf newDirectBuffer(int capacity, int maxCapacity) {
+                throw new OutOfMemoryError();
+            }
+
+            @Override
+            public boolean isDirectBufferPooled() {
+                return false;
+            }
+        });
+        ByteBuf data = Unpooled.wrappedBuffer(new byte[HEAD_BYTES]);
+
+        assertThat(starved.send(channel, data, Unpooled.EMPTY_BUFFER)).isFalse();
+        assertThat(data.readableBytes()).isEqualTo(HEAD_BYTES);
     }
 
     private static void send(SendBuffer sending, Channel to, byte[] data, int size) {

@@ -43,9 +43,9 @@ import org.jspecify.annotations.Nullable;
  * see {@code mayBeReplacedBy} for the security rules.
  */
 final class ContainerTable {
-
     /** The precision of the time limits below. */
     static final Duration TICK = Duration.ofSeconds(1);
+
     /**
      * How long to wait for a replacement after an application's last container is deleted, before treating the
      * application as removed.

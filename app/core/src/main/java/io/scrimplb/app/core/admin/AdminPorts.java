@@ -39,6 +39,12 @@ public final class AdminPorts {
      */
     private static final InetAddress MARK = new InetSocketAddress("127.83.67.76", 0).getAddress();
 
+    /**
+     * A process connects a UDP socket to this address while it polls a crowded table. This tells a new process to wait
+     * for the next poll, even if the table has shrunk since the last one.
+     */
+    private static final InetSocketAddress POLLING = new InetSocketAddress("127.83.67.77", 1);
+
     /** How long to cache the list of this machine's admin ports. */
     private static final long FRESH_NANOS = TimeUnit.MILLISECONDS.toNanos(25);
 
@@ -52,21 +58,36 @@ public final class AdminPorts {
     /** The pause between two reads of a crowded table. */
     private static final Duration CROWDED_PAUSE = Duration.ofSeconds(1);
 
+    /** A list from a crowded table is never used beyond this age, and a new process waits this long before it listens. */
+    static final long MAX_AGE_NANOS = TimeUnit.SECONDS.toNanos(3);
+
+    /**
+     * If a poll is overdue, the caller reads the table itself, provided that it had at most this many sockets. Otherwise,
+     * all endpoints on this machine are refused until the poll has finished.
+     */
+    private static final int MAX_SOCKETS_WHEN_OVERDUE = 10_000;
+
     private static final Logger log = LoggerFactory.getLogger(AdminPorts.class);
 
     private final Supplier<Optional<InetSocketAddress>> own;
-    private final Worker worker = Worker.named("admin-ports");
+    private final Worker worker;
+    private final int maxSocketsWhenOverdue;
     private final AtomicBoolean polling = new AtomicBoolean();
-    private volatile Reading reading = new Reading(System.nanoTime() - FRESH_NANOS, false, List.of(), Map.of());
+    private volatile Reading reading;
 
     /**
      * A snapshot of this machine's admin ports.
      *
+     * @param sockets the size of the socket table
      * @param marks the UDP sockets that local processes open to advertise their admin ports
      * @param verdicts cached results of {@code contains}
      */
     private record Reading(
-            long nanos, boolean crowded, List<SocketTable.Entry> marks, Map<InetSocketAddress, Boolean> verdicts) {}
+            long nanos, int sockets, List<SocketTable.Entry> marks, Map<InetSocketAddress, Boolean> verdicts) {
+        boolean crowded() {
+            return sockets > MAX_SOCKETS;
+        }
+    }
 
     /**
      * Creates the detector.
@@ -74,7 +95,14 @@ public final class AdminPorts {
      * @param own supplies the admin address of this process
      */
     public AdminPorts(Supplier<Optional<InetSocketAddress>> own) {
+        this(own, Worker.named("admin-ports"), MAX_SOCKETS_WHEN_OVERDUE);
+    }
+
+    AdminPorts(Supplier<Optional<InetSocketAddress>> own, Worker worker, int maxSocketsWhenOverdue) {
         this.own = own;
+        this.worker = worker;
+        this.maxSocketsWhenOverdue = maxSocketsWhenOverdue;
+        this.reading = new Reading(worker.nanoTime() - FRESH_NANOS, 0, List.of(), new ConcurrentHashMap<>());
     }
 
     /** The UDP socket that marks a port as an admin port. */
@@ -88,9 +116,7 @@ public final class AdminPorts {
             Closeable socket = () -> {};
             try {
                 if (SocketTable.isAvailable()) {
-                    DatagramChannel channel = DatagramChannel.open(StandardProtocolFamily.INET);
-                    socket = channel;
-                    channel.connect(new InetSocketAddress(MARK, port));
+                    socket = openMarker(new InetSocketAddress(MARK, port));
                 }
             } catch (IOException e) {
                 log.warn(
@@ -116,25 +142,37 @@ public final class AdminPorts {
 
         /** Returns the longest time that other processes may need to notice a new admin port. */
         private static long cacheNanos() {
-            long start = System.nanoTime();
             try {
-                if (SocketTable.datagramSocketsTo(MARK).examined() <= MAX_SOCKETS) {
+                SocketTable.Search pollers = SocketTable.datagramSocketsTo(POLLING.getAddress());
+                if (pollers.found().isEmpty() && pollers.examined() <= MAX_SOCKETS) {
                     return FRESH_NANOS;
                 }
             } catch (IOException e) {
                 log.debug("cannot read the socket table, so it is assumed to be crowded", e);
             }
-            // Other processes find our admin port by polling the socket table. Allow two polling rounds, because a
-            // round that is already in progress may miss the port.
-            return 2 * (CROWDED_PAUSE.toNanos() + System.nanoTime() - start);
+            return MAX_AGE_NANOS;
         }
 
         void close() {
-            try {
-                socket.close();
-            } catch (IOException e) {
-                log.debug("cannot close the marker of the admin port", e);
-            }
+            closeMarker(socket);
+        }
+    }
+
+    private static Closeable openMarker(InetSocketAddress address) throws IOException {
+        DatagramChannel channel = DatagramChannel.open(StandardProtocolFamily.INET);
+        try {
+            return channel.connect(address);
+        } catch (IOException e) {
+            closeMarker(channel);
+            throw e;
+        }
+    }
+
+    private static void closeMarker(Closeable marker) {
+        try {
+            marker.close();
+        } catch (IOException e) {
+            log.debug("cannot close a marker socket", e);
         }
     }
 
@@ -142,16 +180,17 @@ public final class AdminPorts {
     public boolean contains(InetSocketAddress endpoint) {
         int port = endpoint.getPort();
         Reading now = reading();
+        boolean outdated = now.crowded() && worker.nanoTime() - now.nanos() >= MAX_AGE_NANOS;
         Optional<InetSocketAddress> bound = own.get().filter(address -> address.getPort() == port);
         List<String> users = now.marks().stream()
                 .filter(mark -> mark.remote().getPort() == port)
                 .map(SocketTable.Entry::userId)
                 .toList();
-        if (endpoint.isUnresolved() || (bound.isEmpty() && users.isEmpty())) {
+        if (endpoint.isUnresolved() || (!outdated && bound.isEmpty() && users.isEmpty())) {
             return false;
         }
         Boolean verdict = now.verdicts().get(endpoint);
-        if (verdict != null) {
+        if (verdict != null && !outdated) {
             return verdict;
         }
         try {
@@ -161,7 +200,9 @@ public final class AdminPorts {
                 now.verdicts().put(endpoint, false);
                 return false;
             }
-            if (bound.filter(address -> overlap(address.getAddress(), host)).isPresent()) {
+            if (outdated
+                    || bound.filter(address -> overlap(address.getAddress(), host))
+                            .isPresent()) {
                 return true;
             }
             List<SocketTable.Entry> listeners = SocketTable.listeners(new InetSocketAddress(host, port));
@@ -179,33 +220,49 @@ public final class AdminPorts {
 
     private Reading reading() {
         Reading last = reading;
-        if (polling.get() || System.nanoTime() - last.nanos() < FRESH_NANOS) {
+        long age = worker.nanoTime() - last.nanos();
+        if (polling.get() ? age < MAX_AGE_NANOS || last.sockets() > maxSocketsWhenOverdue : age < FRESH_NANOS) {
             return last;
         }
         Reading next = read();
         if (next.crowded() && polling.compareAndSet(false, true)) {
-            worker.after(CROWDED_PAUSE, this::poll);
+            return startPolling();
         }
         return next;
     }
 
-    private void poll() {
+    private Reading startPolling() {
+        Closeable marker = () -> {};
+        try {
+            marker = openMarker(POLLING);
+        } catch (IOException e) {
+            log.debug("cannot tell other processes that the socket table is being polled", e);
+        }
+        Closeable opened = marker;
+        worker.after(CROWDED_PAUSE, () -> poll(opened));
+        // Read again, to find a process that started after the last read but too early to see the marker.
+        return read();
+    }
+
+    private void poll(Closeable marker) {
         boolean crowded = false;
         try {
             crowded = read().crowded();
         } finally {
-            polling.set(crowded);
-        }
-        if (crowded) {
-            worker.after(CROWDED_PAUSE, this::poll);
+            if (crowded) {
+                worker.after(CROWDED_PAUSE, () -> poll(marker));
+            } else {
+                polling.set(false);
+                closeMarker(marker);
+            }
         }
     }
 
     private Reading read() {
-        long now = System.nanoTime();
+        long now = worker.nanoTime();
         try {
             SocketTable.Search marks = SocketTable.datagramSocketsTo(MARK);
-            Reading next = new Reading(now, marks.examined() > MAX_SOCKETS, marks.found(), new ConcurrentHashMap<>());
+            Reading next = new Reading(now, marks.examined(), marks.found(), new ConcurrentHashMap<>());
             reading = next;
             return next;
         } catch (IOException e) {

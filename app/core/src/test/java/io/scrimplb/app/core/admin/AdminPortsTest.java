@@ -3,7 +3,10 @@ package io.scrimplb.app.core.admin;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.scrimplb.app.core.process.ManualWorker;
+import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.testing.RefusingAddress;
+import java.lang.reflect.Proxy;
 import java.net.DatagramSocket;
 import java.net.Inet6Address;
 import java.net.InetAddress;
@@ -11,6 +14,7 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.StandardProtocolFamily;
 import java.nio.channels.DatagramChannel;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
@@ -63,14 +67,77 @@ class AdminPortsTest {
     void aNewAddressIsKnownFromItsFirstMomentAlsoAmongManySockets() throws Exception {
         List<DatagramSocket> crowd = new ArrayList<>();
         try {
-            while (crowd.size() <= AdminPorts.MAX_SOCKETS) {
-                crowd.add(DatagramChannel.open(StandardProtocolFamily.INET)
-                        .bind(new InetSocketAddress("127.0.0.9", 0))
-                        .socket());
-            }
+            fill(crowd);
             anotherProcessKnowsTheAddressFromItsFirstMomentUntilItIsClosed();
         } finally {
             crowd.forEach(DatagramSocket::close);
+        }
+    }
+
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void aNewAddressIsKnownFromItsFirstMomentJustAfterManySocketsHaveClosed() throws Exception {
+        InetSocketAddress address = new InetSocketAddress("127.0.0.1", RefusingAddress.portForLater());
+        List<DatagramSocket> crowd = new ArrayList<>();
+        try {
+            fill(crowd);
+            AdminPorts.Mark earlier = AdminPorts.Mark.of(address.getPort());
+            assertThat(ofAnotherProcess.contains(address)).isTrue();
+            earlier.close();
+            // This returns just after a poll, so the next one is almost a second away.
+            await().until(() -> !ofAnotherProcess.contains(address));
+        } finally {
+            crowd.forEach(DatagramSocket::close);
+        }
+
+        AdminPorts.Mark mark = AdminPorts.Mark.of(address.getPort());
+        try {
+            mark.awaitSeen();
+            assertThat(ofAnotherProcess.contains(address)).isTrue();
+        } finally {
+            mark.close();
+        }
+    }
+
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void anOverduePollNeverExposesANewAddress() throws Exception {
+        InetSocketAddress admin = new InetSocketAddress("127.0.0.1", RefusingAddress.portForLater());
+        InetSocketAddress application = new InetSocketAddress("127.0.0.1", 80);
+        ManualWorker clock = new ManualWorker();
+        ManualWorker polls = new ManualWorker();
+        // Time passes for this worker, but its tasks run only when the test advances "polls".
+        Worker starved = (Worker) Proxy.newProxyInstance(
+                Worker.class.getClassLoader(),
+                new Class<?>[] {Worker.class},
+                (proxy, method, arguments) ->
+                        method.invoke(method.getName().equals("nanoTime") ? clock : polls, arguments));
+        AdminPorts reading = new AdminPorts(Optional::empty, starved, Integer.MAX_VALUE);
+        AdminPorts refusing = new AdminPorts(Optional::empty, starved, AdminPorts.MAX_SOCKETS);
+        List<DatagramSocket> crowd = new ArrayList<>();
+        try {
+            fill(crowd);
+            assertThat(List.of(reading, refusing)).noneMatch(ports -> ports.contains(admin));
+            try (var unused = AdminPorts.Mark.of(admin.getPort()).socket()) {
+                clock.advance(Duration.ofNanos(AdminPorts.MAX_AGE_NANOS));
+
+                assertThat(List.of(reading, refusing)).allMatch(ports -> ports.contains(admin));
+                assertThat(reading.contains(application)).isFalse();
+                assertThat(refusing.contains(new InetSocketAddress("192.0.2.1", 80)))
+                        .isFalse();
+            }
+        } finally {
+            crowd.forEach(DatagramSocket::close);
+            polls.advance(Duration.ofSeconds(1));
+        }
+        assertThat(refusing.contains(application)).isFalse();
+    }
+
+    private static void fill(List<DatagramSocket> crowd) throws Exception {
+        while (crowd.size() <= AdminPorts.MAX_SOCKETS) {
+            crowd.add(DatagramChannel.open(StandardProtocolFamily.INET)
+                    .bind(new InetSocketAddress("127.0.0.9", 0))
+                    .socket());
         }
     }
 

@@ -114,7 +114,7 @@ public final class FleetMonitor implements Feature {
     }
 
     private void poll() {
-        long start = System.nanoTime();
+        long start = worker.nanoTime();
         Activity present = activity.get();
         boolean changed = present.changes() != polled.changes();
         long pause = PAUSE_FACTOR * pollNanos;
@@ -140,7 +140,7 @@ public final class FleetMonitor implements Feature {
         }
         boolean first = last == null;
         last = now;
-        pollNanos = System.nanoTime() - start;
+        pollNanos = worker.nanoTime() - start;
         if (first) {
             // Take the first sample right away, to avoid overstating the downtime caused by a restart.
             observe();

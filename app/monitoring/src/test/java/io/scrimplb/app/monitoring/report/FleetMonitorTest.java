@@ -1,0 +1,45 @@
+package io.scrimplb.app.monitoring.report;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.scrimplb.app.core.peers.SimulatedNetwork;
+import io.scrimplb.app.core.process.ManualWorker;
+import io.scrimplb.app.core.process.state.SavedStates;
+import io.scrimplb.app.core.process.state.StateDirectory;
+import io.scrimplb.app.routing.balancer.LoadBalancerStatus.Activity;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+final class FleetMonitorTest {
+    private final ManualWorker worker = new ManualWorker();
+    private long failures;
+    private int polls;
+
+    @Test
+    void healthyTrafficIsPolledRarelyButAFailureWithinASecond(@TempDir Path directory) {
+        var balancer = new MonitoredBalancer(new SimulatedNetwork(), "lb", Duration.ofSeconds(30));
+        var files = new SavedStates(new StateDirectory(directory), name -> new ManualWorker());
+        var saved = new SavedHistory(files, balancer.history, balancer.events, false);
+        balancer.beforeStatus = () -> polls++;
+        new FleetMonitor(
+                        balancer::status,
+                        () -> new Activity(failures, worker.nanoTime()),
+                        () -> true,
+                        balancer.events,
+                        balancer.history,
+                        saved,
+                        Set::of,
+                        worker)
+                .start();
+        worker.advance(Duration.ofSeconds(13));
+        assertThat(polls).isEqualTo(2);
+
+        failures++;
+        worker.advance(Duration.ofSeconds(1));
+
+        assertThat(polls).isEqualTo(3);
+    }
+}
