@@ -242,7 +242,9 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
 
     @Override
     public void send(OutgoingRequest request) {
-        if (channel instanceof WindowLender.Borrower borrower && exchange != null) {
+        if (window != null && channel != null && exchange != null) {
+            window.serve(channel, exchange.clientKey());
+        } else if (channel instanceof WindowLender.Borrower borrower && exchange != null) {
             borrower.borrowFor(exchange.clientKey());
         }
         EndpointSearch search = Objects.requireNonNull(exchange).search();

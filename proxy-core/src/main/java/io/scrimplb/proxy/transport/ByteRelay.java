@@ -144,7 +144,10 @@ public final class ByteRelay implements Sweepable {
      */
     public void start(ByteBuf fromClient, ByteBuf fromEndpoint) {
         watch.restart(System.nanoTime());
-        if (endpoint instanceof WindowLender.Borrower borrower) {
+        ReceiveWindow window = ReceiveWindow.of(endpoint);
+        if (window != null) {
+            window.serve(endpoint, ClientAddresses.clientKey(client));
+        } else if (endpoint instanceof WindowLender.Borrower borrower) {
             borrower.borrowFor(ClientAddresses.clientKey(client));
         }
         if (events == Events.UNCOUNTED) {

@@ -124,6 +124,19 @@ public final class KernelSocket {
         }
     }
 
+    /**
+     * Brings a receive buffer as close to a limit as possible without exceeding it. Only the kernel can grow a buffer
+     * beyond {@code net.core.rmem_max}, and it is allowed to do so while there is room for the size to double.
+     */
+    static void fitReceiveBuffer(Channel channel, int currentBytes, int limitBytes) {
+        if (currentBytes > limitBytes || maxRequestedReceiveBytes() >= limitBytes / 2) {
+            set(channel, SOL_SOCKET, SO_RCVBUF, limitBytes / 2);
+            setMaxWindow(channel, limitBytes);
+        } else {
+            set(channel, SOL_SOCKET, SO_BUF_LOCK, currentBytes > limitBytes / 2 ? SOCK_RCVBUF_LOCK : 0);
+        }
+    }
+
     /** Returns {@code net.core.rmem_max}, or 0 if it is unavailable. */
     static long maxRequestedReceiveBytes() {
         try {

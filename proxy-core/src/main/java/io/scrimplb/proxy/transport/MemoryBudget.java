@@ -2,6 +2,7 @@ package io.scrimplb.proxy.transport;
 
 import io.netty.channel.Channel;
 import io.netty.util.internal.PlatformDependent;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -39,6 +40,12 @@ public final class MemoryBudget {
      * limit immediately loses connections and is blocked for a while; see {@link #isRefused}.
      */
     public static final long CLIENT_CEILING_BYTES = 2 * CLIENT_SHARE_BYTES;
+
+    /**
+     * The part of a client's share by which the receive buffers for distant endpoints may grow in total. The rest of the
+     * share is enough for six paused downloads.
+     */
+    static final long CLIENT_READ_AHEAD_BYTES = CLIENT_SHARE_BYTES / 3;
 
     /**
      * Even on a small machine, one client's paused transfers may use 88 MiB of socket buffers. That is enough for 64
@@ -93,6 +100,9 @@ public final class MemoryBudget {
      * ClientAddresses#clientKey}. Clients with no paused transfers are omitted.
      */
     private final Map<Long, Long> pausedBytes = new ConcurrentHashMap<>();
+
+    /** The memory that {@link ReadAhead} has reserved for each client. Guarded by this object's lock. */
+    private final Map<Long, Long> readAheadBytes = new HashMap<>();
 
     private final int loops;
     private @Nullable WindowLender lender;
@@ -255,6 +265,21 @@ public final class MemoryBudget {
             return after == 0 ? null : after;
         });
         return sum == null ? 0 : sum;
+    }
+
+    /**
+     * Reserves part of a client's {@link #CLIENT_READ_AHEAD_BYTES}, and returns the amount granted. A negative amount
+     * releases a reservation.
+     */
+    synchronized int reserveReadAhead(long client, long bytes) {
+        long before = readAheadBytes.getOrDefault(client, 0L);
+        long after = Math.min(CLIENT_READ_AHEAD_BYTES, before + bytes);
+        if (after == 0) {
+            readAheadBytes.remove(client);
+        } else {
+            readAheadBytes.put(client, after);
+        }
+        return (int) (after - before);
     }
 
     /** Adjusts the usage of an area and returns the new total. */

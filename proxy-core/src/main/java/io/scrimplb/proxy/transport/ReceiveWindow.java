@@ -21,6 +21,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>On a long line, even the wide buffer would limit throughput, so the size is left to the kernel. The kernel also
  * starts small and follows the reader's speed, but unlike a fixed size, it can exceed {@code net.core.rmem_max}.
+ * {@link ReadAhead} limits that growth.
  */
 public final class ReceiveWindow extends ChannelInboundHandlerAdapter {
     /** The initial receive buffer size. The kernel doubles this to 64 KiB, enough for the usual initial TCP window. */
@@ -66,7 +67,9 @@ public final class ReceiveWindow extends ChannelInboundHandlerAdapter {
     private boolean paused;
     private long pausedNanos;
     private boolean wide;
+    private boolean lineMeasured;
     private boolean longLine;
+    private @Nullable ReadAhead readAhead;
 
     private ReceiveWindow(Loop loop) {
         this.loop = loop;
@@ -90,12 +93,12 @@ public final class ReceiveWindow extends ChannelInboundHandlerAdapter {
     }
 
     /**
-     * Returns whether the channel still has a small receive buffer. If so, do not use splice(2). Spliced data bypasses
-     * this handler, which then never sees a reason to enlarge the buffer.
+     * Returns whether the channel has a receive buffer that may still grow. If so, do not use splice(2). Spliced data bypasses
+     * this handler, which then cannot adjust the buffer.
      */
-    static boolean isNarrow(Channel channel) {
+    static boolean mayGrow(Channel channel) {
         ReceiveWindow window = of(channel);
-        return window != null && !window.wide;
+        return window != null && (!window.wide || window.longLine);
     }
 
     /**
@@ -122,6 +125,25 @@ public final class ReceiveWindow extends ChannelInboundHandlerAdapter {
         return socket.remoteAddress() instanceof InetSocketAddress peer
                 && !peer.getAddress().isLoopbackAddress()
                 && KernelSocket.roundTripMicros(socket) >= LONG_LINE_MICROS;
+    }
+
+    /** Charges the growth of the buffer to the {@linkplain ClientAddresses#clientKey client} that now uses the socket. */
+    public void serve(Channel socket, long clientKey) {
+        if (isLongLine(socket)) {
+            if (readAhead == null) {
+                readAhead = new ReadAhead(loop.memory().budget(), socket);
+            }
+            readAhead.begin(clientKey);
+        }
+    }
+
+    /** Measures the line on first use, because a transfer may begin before {@link #channelActive} is called. */
+    private boolean isLongLine(Channel socket) {
+        if (!lineMeasured) {
+            lineMeasured = true;
+            longLine = isOnLongLine(socket);
+        }
+        return longLine;
     }
 
     public boolean isWide() {
@@ -161,6 +183,14 @@ public final class ReceiveWindow extends ChannelInboundHandlerAdapter {
     public void restart() {
         expectedBytes = Long.MAX_VALUE;
         keptUpBytes = 0;
+        if (readAhead != null) {
+            readAhead.end();
+        }
+    }
+
+    @Override
+    public void handlerRemoved(ChannelHandlerContext ctx) {
+        restart();
     }
 
     /**
@@ -187,8 +217,7 @@ public final class ReceiveWindow extends ChannelInboundHandlerAdapter {
      */
     @Override
     public void channelActive(ChannelHandlerContext ctx) {
-        longLine = isOnLongLine(ctx.channel());
-        if (!longLine) {
+        if (!isLongLine(ctx.channel())) {
             shrink(ctx.channel());
         }
         ctx.fireChannelActive();
@@ -210,6 +239,9 @@ public final class ReceiveWindow extends ChannelInboundHandlerAdapter {
         lastReadBytes = ((ByteBuf) message).readableBytes();
         if (!wide) {
             count(ctx.channel(), lastReadBytes);
+        }
+        if (readAhead != null) {
+            readAhead.read(lastReadBytes);
         }
         ctx.fireChannelRead(message);
     }

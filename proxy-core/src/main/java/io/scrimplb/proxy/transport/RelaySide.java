@@ -155,7 +155,7 @@ final class RelaySide extends ChannelInboundHandlerAdapter {
     @Override
     public void channelReadComplete(ChannelHandlerContext ctx) {
         flush();
-        if (bulkBytes >= SPLICE_AFTER_BYTES && !ReceiveWindow.isNarrow(self)) {
+        if (bulkBytes >= SPLICE_AFTER_BYTES && !ReceiveWindow.mayGrow(self)) {
             bulkBytes = 0;
             splice();
         }
