@@ -18,6 +18,18 @@ public final class WindowLender {
     /** The fraction of the memory left by all other clients that one client's transfers may borrow together. */
     private static final double CLIENT_SHARE = 0.7;
 
+    /**
+     * A client may exceed its share as long as this fraction of all lendable memory, and at least one full window,
+     * remains free for other clients.
+     */
+    private static final double RESERVE = 0.2;
+
+    /** A client that has borrowed this fraction of all lendable memory receives only modest loans. */
+    private static final double HEAVY_USE = 0.5;
+
+    /** A modest loan as a fraction of all lendable memory. Several of them fit beside a client's paused transfers. */
+    private static final double MODEST_LOAN = 0.125;
+
     /** A channel to an endpoint that borrows memory on behalf of the client that it currently serves. */
     public interface Borrower {
         /** Called on the channel's event loop with the {@linkplain ClientAddresses#clientKey client key}. */
@@ -55,7 +67,11 @@ public final class WindowLender {
     synchronized int renew(long client, int currentBytes, int wantedBytes, int committedBytes) {
         long free = limitBytes - Math.max(lentBytes, usedBytes.getAsLong());
         long ofClient = lentByClient.getOrDefault(client, 0L);
-        double allowed = TRANSFER_SHARE * (CLIENT_SHARE * (free + ofClient) - (ofClient - currentBytes));
+        long ofOtherTransfers = ofClient - currentBytes;
+        double leftOfShare = CLIENT_SHARE * (free + ofClient) - ofOtherTransfers;
+        double spare = free + currentBytes - Math.max(WindowEstimator.MAX_BYTES, RESERVE * limitBytes);
+        double largestLoan = Math.max(MODEST_LOAN * limitBytes, HEAVY_USE * limitBytes - ofOtherTransfers);
+        double allowed = Math.min(largestLoan, TRANSFER_SHARE * Math.max(leftOfShare, spare));
         int granted = (int) Math.max(Math.min(currentBytes, committedBytes), Math.min(wantedBytes, allowed));
         add(client, granted - currentBytes);
         return granted;

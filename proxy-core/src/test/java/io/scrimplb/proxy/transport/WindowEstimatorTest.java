@@ -13,7 +13,7 @@ final class WindowEstimatorTest {
     private static final int LENDABLE_BYTES = 13 << 20;
 
     private long usedBytes;
-    private final WindowLender lender = new WindowLender(LENDABLE_BYTES, () -> usedBytes);
+    private WindowLender lender = new WindowLender(LENDABLE_BYTES, () -> usedBytes);
 
     private final class Transfer {
         final WindowEstimator window;
@@ -143,6 +143,21 @@ final class WindowEstimatorTest {
     void thePausedDownloadsOfOneClientLeaveEnoughForAnother() throws Exception {
         for (int i = 0; i < 50; i++) {
             new Transfer(1).accelerate().stopReading();
+        }
+
+        assertThat(new Transfer(2).accelerate().line.run(200, 100, 5)).isGreaterThan(0.8);
+    }
+
+    /** A process with 40 MB of buffers, the minimum outside the small mode, can lend 20 MB. */
+    @Test
+    void fourPausedDownloadsLeaveEnoughForTheSameClient() throws Exception {
+        lender = new WindowLender(20 << 20, () -> usedBytes);
+        for (int paused = 0; paused < 50; paused++) {
+            Transfer transfer = new Transfer(1).accelerate();
+            if (paused == 4) {
+                assertThat(transfer.line.run(200, 100, 5)).isGreaterThan(0.8);
+            }
+            transfer.stopReading();
         }
 
         assertThat(new Transfer(2).accelerate().line.run(200, 100, 5)).isGreaterThan(0.8);
