@@ -163,7 +163,8 @@ class VirtualIpIT {
         client.await(ZONE, address("lb1"), address("lb2"));
 
         fabric.isolate("lb2");
-        assertThat(standby.awaitLog("virtual IP")).contains("is already in use on eth1 by a host");
+        assertThat(standby.awaitLog("virtual IP"))
+                .contains("is already in use on eth1. It is held either by an unrelated host");
 
         holder.kill();
         long killed = System.nanoTime();
