@@ -95,10 +95,11 @@ final class KernelBacklog {
     private long stuckBytes;
 
     /**
-     * The part of {@link #stuckBytes} caused by our own slow handling of an upload, for example on a slow disk. These
-     * bytes count against the process's memory budget, but not against the client's limit.
+     * The part of {@link #stuckBytes} that counts against the process's memory budget, but not against the client's
+     * limit. It consists of uploads that we handle slowly ourselves, for example on a slow disk, and of data for which
+     * {@link ReadAhead} has borrowed memory.
      */
-    private long localUploadBytes;
+    private long exemptBytes;
 
     private long stalledBytes;
     private int waitingResponses;
@@ -179,7 +180,7 @@ final class KernelBacklog {
         long readingStep = (long) waitingResponses * READING_BYTES;
         queued = false;
         stuckBytes = 0;
-        localUploadBytes = 0;
+        exemptBytes = 0;
         stalledBytes = 0;
         waitingResponses = 0;
         applicationBytes = 0;
@@ -189,7 +190,7 @@ final class KernelBacklog {
                 stalledBytes += queues.sendBytes() + pipedBytes(client);
             }
             if (stuckBytes > 0 && holder.receivesUploadLocally()) {
-                localUploadBytes = queues.receiveBytes();
+                exemptBytes = queues.receiveBytes();
             }
         }
         // Measure the time since the client last made progress. Progress means reading at least readingStep bytes, or
@@ -254,8 +255,12 @@ final class KernelBacklog {
             applicationBytes += Math.min(unsent, APPLICATION_BYTES);
         }
         if (stalled) {
-            stalledBytes += queues.receiveBytes() + behind;
+            stalledBytes += queues.receiveBytes() - coveredByLoan(endpoint, queues) + behind;
         }
+    }
+
+    private static int coveredByLoan(Channel socket, KernelSocket.Queues queues) {
+        return Math.min(queues.receiveBytes(), ReceiveWindow.borrowedBytes(socket));
     }
 
     /**
@@ -281,6 +286,7 @@ final class KernelBacklog {
         long stillNanos = timer.still(KernelSocket.transferredBytes(socket), bytes / MOVED_PART, nowNanos);
         if (stillNanos >= STUCK_NANOS) {
             stuckBytes += bytes;
+            exemptBytes += coveredByLoan(socket, queues);
         }
         return stillNanos >= STALLED_NANOS;
     }
@@ -306,7 +312,7 @@ final class KernelBacklog {
      * result counts towards the client's soft memory limit.
      */
     long shareBytes() {
-        return stuckBytes - localUploadBytes + (stopped ? applicationBytes : 0);
+        return stuckBytes - exemptBytes + (stopped ? applicationBytes : 0);
     }
 
     /**

@@ -125,11 +125,14 @@ public final class KernelSocket {
     }
 
     /**
-     * Brings a receive buffer as close to a limit as possible without exceeding it. Only the kernel can grow a buffer
-     * beyond {@code net.core.rmem_max}, and it is allowed to do so while there is room for the size to double.
+     * Brings a receive buffer close to a limit. Only the kernel can grow a buffer beyond {@code net.core.rmem_max}, and it
+     * is allowed to do so while there is room for the size to double. If it overshoots by up to a half, the buffer keeps
+     * that size, because any size that we could request would be far too small for the line.
+     *
+     * @param maxRequestedBytes the value of {@code net.core.rmem_max}
      */
-    static void fitReceiveBuffer(Channel channel, int currentBytes, int limitBytes) {
-        if (currentBytes > limitBytes || maxRequestedReceiveBytes() >= limitBytes / 2) {
+    static void fitReceiveBuffer(Channel channel, int currentBytes, int limitBytes, long maxRequestedBytes) {
+        if (currentBytes > limitBytes + limitBytes / 2 || maxRequestedBytes >= limitBytes / 2) {
             set(channel, SOL_SOCKET, SO_RCVBUF, limitBytes / 2);
             setMaxWindow(channel, limitBytes);
         } else {

@@ -2,7 +2,6 @@ package io.scrimplb.proxy.transport;
 
 import io.netty.channel.Channel;
 import io.netty.util.internal.PlatformDependent;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -41,11 +40,8 @@ public final class MemoryBudget {
      */
     public static final long CLIENT_CEILING_BYTES = 2 * CLIENT_SHARE_BYTES;
 
-    /**
-     * The part of a client's share by which the receive buffers for distant endpoints may grow in total. The rest of the
-     * share is enough for six paused downloads.
-     */
-    static final long CLIENT_READ_AHEAD_BYTES = CLIENT_SHARE_BYTES / 3;
+    /** The receive buffers for distant endpoints may borrow a third of the kernel memory budget. */
+    private static final int READ_AHEAD_DIVISOR = 3;
 
     /**
      * Even on a small machine, one client's paused transfers may use 88 MiB of socket buffers. That is enough for 64
@@ -101,11 +97,9 @@ public final class MemoryBudget {
      */
     private final Map<Long, Long> pausedBytes = new ConcurrentHashMap<>();
 
-    /** The memory that {@link ReadAhead} has reserved for each client. Guarded by this object's lock. */
-    private final Map<Long, Long> readAheadBytes = new HashMap<>();
-
     private final int loops;
     private @Nullable WindowLender lender;
+    private @Nullable WindowLender readAheadLender;
     private volatile long reservedHeapBytes;
     private volatile long banBytes;
     private volatile long shortageEndNanos = System.nanoTime();
@@ -165,6 +159,16 @@ public final class MemoryBudget {
             lender = new WindowLender(bufferBytes / 5 * 4, TightAllocator::unpooledBytes);
         }
         return lender;
+    }
+
+    /** Returns the lender of the kernel memory by which {@link ReadAhead} lets receive buffers grow. */
+    synchronized WindowLender readAheadLender() {
+        if (readAheadLender == null) {
+            long lendableBytes = kernelBytes / READ_AHEAD_DIVISOR;
+            // Stuck data reduces the lendable memory only after it has filled the rest of the budget.
+            readAheadLender = new WindowLender(lendableBytes, () -> used(Area.KERNEL) - (kernelBytes - lendableBytes));
+        }
+        return readAheadLender;
     }
 
     /** Returns the limit for all connections together. */
@@ -265,21 +269,6 @@ public final class MemoryBudget {
             return after == 0 ? null : after;
         });
         return sum == null ? 0 : sum;
-    }
-
-    /**
-     * Reserves part of a client's {@link #CLIENT_READ_AHEAD_BYTES}, and returns the amount granted. A negative amount
-     * releases a reservation.
-     */
-    synchronized int reserveReadAhead(long client, long bytes) {
-        long before = readAheadBytes.getOrDefault(client, 0L);
-        long after = Math.min(CLIENT_READ_AHEAD_BYTES, before + bytes);
-        if (after == 0) {
-            readAheadBytes.remove(client);
-        } else {
-            readAheadBytes.put(client, after);
-        }
-        return (int) (after - before);
     }
 
     /** Adjusts the usage of an area and returns the new total. */

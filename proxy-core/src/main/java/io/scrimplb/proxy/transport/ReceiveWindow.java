@@ -130,11 +130,15 @@ public final class ReceiveWindow extends ChannelInboundHandlerAdapter {
     /** Charges the growth of the buffer to the {@linkplain ClientAddresses#clientKey client} that now uses the socket. */
     public void serve(Channel socket, long clientKey) {
         if (isLongLine(socket)) {
-            if (readAhead == null) {
-                readAhead = new ReadAhead(loop.memory().budget(), socket);
-            }
-            readAhead.begin(clientKey);
+            readAhead(socket).begin(clientKey);
         }
+    }
+
+    ReadAhead readAhead(Channel socket) {
+        if (readAhead == null) {
+            readAhead = new ReadAhead(loop, socket);
+        }
+        return readAhead;
     }
 
     /** Measures the line on first use, because a transfer may begin before {@link #channelActive} is called. */
@@ -157,6 +161,12 @@ public final class ReceiveWindow extends ChannelInboundHandlerAdapter {
     static boolean isWide(Channel channel) {
         ReceiveWindow window = of(channel);
         return window != null && window.wide;
+    }
+
+    /** Returns the memory that {@link ReadAhead} has borrowed for the channel's receive buffer. */
+    static int borrowedBytes(Channel channel) {
+        ReceiveWindow window = of(channel);
+        return window == null || window.readAhead == null ? 0 : window.readAhead.borrowedBytes();
     }
 
     /** Records how many bytes are left to transfer. Called when reading pauses. */
