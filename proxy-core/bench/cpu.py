@@ -4,7 +4,6 @@ Runs that take turns cannot tell 10 % apart on a virtual machine, because its sp
 every change of speed affects all contestants alike ("duet benchmarking", Bulej et al., ICPE 2020).
 """
 
-import statistics
 import time
 from collections.abc import Callable
 from contextlib import ExitStack, suppress
@@ -36,7 +35,7 @@ class Plan:
     training_seconds: int | None  # before each scenario; None for the scenario's own value
     windows: int
     seconds: int  # of a window
-    until_ratio: float | None = None  # measure again while a jar's median ratio is higher
+    until_ratio: float | None = None  # measure again while a jar's mean ratio is higher
 
     def groups(self) -> list[list[Peer]]:
         """Caddy and Traefik would fill the CPU if they ran beside all others. Each group includes the unit."""
@@ -47,8 +46,8 @@ class Plan:
     def too_costly(self, windows: list[dict]) -> bool:
         if self.until_ratio is None:
             return False
-        jars = (report.ratios(windows, peer.name) for peer in self.peers if isinstance(peer, Scrimp))
-        return any(statistics.median(ratios) > self.until_ratio for ratios in jars if ratios)
+        jars = (peer.name for peer in self.peers if isinstance(peer, Scrimp) and peer.name in windows[0]["us"])
+        return any(report.ratio(windows, jar) > self.until_ratio for jar in jars)
 
 
 def measure(plan: Plan, figures: dict, say: Callable[[str], None]) -> None:
@@ -98,7 +97,7 @@ def _measure_group(plan: Plan, stage: Stage, group: list[Peer], figures: dict, s
             windows = _measure_scenario(plan, stage, contestants, scenario)
             note("scenarios", scenario.name, windows)
             for name in windows[0]["us"]:
-                summary = {"ratio": statistics.median(report.ratios(windows, name)), "errors": report.errors(windows, name)}
+                summary = {"ratio": report.ratio(windows, name), "errors": report.errors(windows, name)}
                 figures["summary"].setdefault(scenario.name, {})[name] = summary
         if scenario is site:
             note_memory("As a busy site")
@@ -112,9 +111,9 @@ def _measure_scenario(plan: Plan, stage: Stage, contestants: list[Running], scen
     jars = [running.port(scenario) for running in contestants if isinstance(running.peer, Scrimp)]
     training = scenario.training_seconds if plan.training_seconds is None else plan.training_seconds
     if jars and training:
-        stage.load.send(scenario, jars * _TRAINING_LOAD, training)
+        stage.load.send_or_fail(scenario, jars * _TRAINING_LOAD, training)
     # This opens the connections to the origin, and lets the compilers finish.
-    _window(stage, contestants, scenario, plan.seconds if jars else 1, 0)
+    stage.load.send_or_fail(scenario, [running.port(scenario) for running in contestants], plan.seconds if jars else 1)
     return take_windows(plan, lambda turn: _window(stage, contestants, scenario, plan.seconds, turn))
 
 

@@ -29,10 +29,7 @@ class Figures:
     seconds: float
     bytes: int
     errors: int
-    p50: float
     p99: float
-    p999: float
-    longest: float = 0  # only at a fixed rate
 
 
 class Load:
@@ -45,6 +42,12 @@ class Load:
         with ThreadPoolExecutor(len(ports) * len(scenario.clients)) as threads:
             loads = [[threads.submit(self._send, scenario, kind, port, seconds) for kind in scenario.clients] for port in ports]
         return [scenario.rate() * seconds - sum(load.result() for load in of_port) for of_port in loads]
+
+    def send_or_fail(self, scenario: Scenario, ports: list[int], seconds: int) -> None:
+        """Sends load for which no table shows failed requests, and ends the measurement if there are any."""
+        failed = sum(self.send(scenario, ports, seconds))
+        if failed:
+            raise Failure(f"{failed} requests failed in the scenario {scenario.name}")
 
     def _send(self, scenario: Scenario, clients: Clients, port: int, seconds: int) -> int:
         """Returns the number of good responses."""

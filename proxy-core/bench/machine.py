@@ -11,24 +11,16 @@ from procfs import first_line
 
 @dataclass(frozen=True)
 class Cpus:
-    """The proxy under test has one CPU to itself; load and origin share another."""
+    """The proxies run on one CPU; the load and the origin share another."""
 
     proxy: int
     load: int
 
-    @property
-    def both(self) -> set[int]:
-        return {self.proxy, self.load}
 
-
-def choose_cpus(proxy: int | None, load: int | None) -> Cpus:
-    """The first two CPUs that we may use but for what the user chose; the same twice when there is only one."""
-    usable = sorted(os.sched_getaffinity(0))
-    load = usable[0] if load is None else load
-    proxy = next((cpu for cpu in usable if cpu != load), load) if proxy is None else proxy
-    if not {proxy, load} <= set(usable):
-        raise Failure(f"--proxy-cpu and --load-cpu have to be of {usable}")
-    return Cpus(proxy, load)
+def choose_cpus() -> Cpus:
+    """Returns the first two CPUs that this process may use, or the same one twice if there is no other."""
+    usable = sorted(os.sched_getaffinity(0))[:2]
+    return Cpus(proxy=usable[-1], load=usable[0])
 
 
 class Ports:

@@ -149,7 +149,7 @@ def _measure(stack: ExitStack, stage: Stage, jar: Scrimp) -> dict[str, str]:
         f"Idle load balancer with {_APPLICATIONS} applications and HTTPS": memory_cell(*megabytes(balancer.pid)),
     }
     with _peaks(lambda: megabytes(balancer.pid)) as site:
-        stage.load.send(BY_NAME["site"], [port], 5)
+        stage.load.send_or_fail(BY_NAME["site"], [port], 5)
     with _peaks(lambda: (*megabytes(balancer.pid), _queued_megabytes(port, origin_port))) as flood, ExitStack() as clients:
         _hold(clients, port, "/small", _IDLE_CONNECTIONS)
         _hold(clients, port, "/1m", _SLOW_DOWNLOADS)
@@ -176,4 +176,4 @@ def table(jars: list[Scrimp], say: Callable[[str], None]) -> str:
         with ExitStack() as stack:
             columns.append(_measure(stack, Stage(stack), jar))
     rows = [[row, *(column[row] for column in columns)] for row in columns[0]]
-    return markdown(["Resident MB (not backed by files)", *(title(jar.name) for jar in jars)], rows)
+    return markdown(["Resident MB (of which not backed by files)", *(title(jar.name) for jar in jars)], rows)

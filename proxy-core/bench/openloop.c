@@ -199,8 +199,7 @@ int main(int argc, char **argv) {
     errors += in_flight;
     for (; next < end; next += gap(rate)) errors++; /* never sent: the proxy was too slow for the rate */
     qsort(latencies, (size_t) latency_count, sizeof *latencies, ascending);
-    printf("FIGURES {\"requests\":%ld,\"seconds\":%.6f,\"bytes\":0,\"p50\":%u,\"p99\":%u,\"p999\":%u,"
-           "\"longest\":%u,\"errors\":%ld}\n",
-           latency_count, elapsed, percentile(.5), percentile(.99), percentile(.999), percentile(1), errors);
+    printf("FIGURES {\"requests\":%ld,\"seconds\":%.6f,\"bytes\":0,\"p99\":%u,\"errors\":%ld}\n",
+           latency_count, elapsed, percentile(.99), errors);
     return 0;
 }

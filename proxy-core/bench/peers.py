@@ -16,11 +16,11 @@ from scenarios import HOST
 
 # Clients and endpoints together; more than any measurement has.
 _CONNECTIONS = 16_384
+# nginx allocates its connections at the start, so a generous limit would inflate its memory.
+_NGINX_CONNECTIONS = 2560
 # Idle connections to the origin that a peer may keep: more than any scenario has at a time.
 _KEPT = 1024
 _MACHINE_BYTES = 512 << 20
-
-# Clients may be idle for 10 minutes: opening 10,000 connections takes longer than the usual minute on a busy machine.
 
 
 @dataclass(frozen=True)
@@ -57,11 +57,13 @@ class Nginx:
   ssl_protocols TLSv1.2 TLSv1.3; ssl_session_cache shared:SSL:10m;"""
         servers = " ".join(f"server {endpoint};" for endpoint in site.endpoints)
         compressed = "location /gzip/ { proxy_pass http://origin; gzip on; gzip_comp_level 4; gzip_vary on; }"
+        # Scrimp LB caches files too.
+        cached = "tcp_nopush on; open_file_cache max=100; open_file_cache_valid 1s;"
         configuration = site.directory / "nginx.conf"
         # A response that does not fit the buffers would go through a file by default: slower, so not here.
         configuration.write_text(f"""{f"load_module {module};" if module else ""}
 {nginx_main(site.directory)}
-events {{ worker_connections {_CONNECTIONS}; }}
+events {{ worker_connections {_NGINX_CONNECTIONS}; }}
 http {{
   access_log off; {temporary_paths(site.directory)}
   sendfile on; tcp_nodelay on;
@@ -73,7 +75,7 @@ http {{
   server {{ listen 127.0.0.1:{site.http_port} default_server backlog=4096; return 404; }}
   server {{
     listen 127.0.0.1:{site.http_port}; {encrypted} server_name {HOST};
-    {f"location /files/ {{ root {site.files}; }}" if site.files else ""}
+    {f"location /files/ {{ root {site.files}; {cached} }}" if site.files else ""}
     location / {{
       proxy_pass http://origin; proxy_http_version 1.1;
       proxy_connect_timeout 3s; proxy_read_timeout 60s; proxy_max_temp_file_size 0;

@@ -1,6 +1,7 @@
 """The tables, as Markdown."""
 
 import statistics
+from collections.abc import Callable
 
 from scenarios import BY_NAME
 
@@ -18,15 +19,20 @@ def markdown(head: list[str], rows: list[list[str]]) -> str:
     return "\n".join(f"| {' | '.join(line)} |" for line in lines)
 
 
-def spread(values: list[float], digits: int = 2) -> str:
-    """Formats the median, followed by the range if there are several values."""
-    median = f"{statistics.median(values):.{digits}f}"
-    return f"{median} [{min(values):.{digits}f}–{max(values):.{digits}f}]" if values[1:] else median
+def spread(values: list[float], digits: int = 2, average: Callable = statistics.median) -> str:
+    """Formats the average, followed by the range if there are several values."""
+    middle = f"{average(values):.{digits}f}"
+    return f"{middle} [{min(values):.{digits}f}–{max(values):.{digits}f}]" if values[1:] else middle
 
 
 def ratios(windows: list[dict], peer: str) -> list[float]:
     """Returns the peer's CPU time in each of its windows, as a multiple of the unit's time in the same window."""
     return [window["us"][peer] / window["us"][window["unit"]] for window in windows if peer in window["us"]]
+
+
+def ratio(windows: list[dict], peer: str) -> float:
+    """Returns the mean ratio. A median would hide the windows in which a JVM compiles or collects garbage."""
+    return statistics.mean(ratios(windows, peer))
 
 
 def errors(windows: list[dict], peer: str) -> int:
@@ -41,8 +47,9 @@ def cpu_cell(windows: list[dict], peer: str) -> str:
         return f"{errors(own, peer)} failed requests"
     if peer == own[0]["unit"]:
         first_group = [window["us"][peer] for window in own if window["us"].keys() == own[0]["us"].keys()]
-        return f"1 ({statistics.median(first_group):.0f} µs)"
-    return spread(ratios(own, peer)) + (" †" if any(window["busy"] > _SATURATED for window in own) else "")
+        return f"1 ({statistics.mean(first_group):.0f} µs)"
+    mark = " †" if any(window["busy"] > _SATURATED for window in own) else ""
+    return spread(ratios(own, peer), average=statistics.mean) + mark
 
 
 def cpu_tables(figures: dict, jars: list[str]) -> str:
@@ -63,7 +70,7 @@ def cpu_tables(figures: dict, jars: list[str]) -> str:
         [moment, *(memory_cell(*sizes[peer]) if peer in sizes else "–" for peer in peers)]
         for moment, sizes in figures["memory"].items()
     ]
-    return "\n\n".join([*tables, markdown(["Resident MB (not backed by files)", *names], rows)])
+    return "\n\n".join([*tables, markdown(["Resident MB (of which not backed by files)", *names], rows)])
 
 
 def memory_cell(resident: float, anonymous: float) -> str:
@@ -74,7 +81,7 @@ def _goal(scenario: str, windows: list[dict], jar: str) -> str:
     goal = BY_NAME[scenario].goal
     if goal is None or windows[0]["unit"] != "nginx":
         return "–"
-    met = statistics.median(ratios(windows, jar)) <= goal and not errors(windows, jar)
+    met = ratio(windows, jar) <= goal and not errors(windows, jar)
     return f"{goal:.2f}, {'met' if met else 'missed'}"
 
 

@@ -18,6 +18,14 @@ _DETAILS = {
     "startup": "Startup and commands",
     "idle": "Idle processes",
 }
+# What a reader of the README needs to know in order to interpret a part.
+_NOTES = {
+    "memory": "The control group is not charged for files that other processes have read first, and version 1 of control"
+    " groups is not charged for sockets. The same floods may therefore exceed the limit of a container of that size.",
+    "line": "Here, higher is better. Single transfers vary, including those by plain TCP. The other proxies have their"
+    " default HTTP/2 windows; those of nginx and HAProxy can be raised.",
+    "idle": "These figures are from the second minute after all processes have started, when Java is still compiling.",
+}
 PARTS = ["cpu", "warmup", *_DETAILS]
 
 
@@ -51,6 +59,9 @@ def write_readme(parts: dict[str, dict], root: Path) -> list[str]:
     paragraphs = [f"![Bars of the table below]({_CHART})"]
     for name in filter(good.__contains__, PARTS):
         text = only_last_jar(report.tables(good[name]), list(good[name]["jars"]))
+        if name == "idle":
+            text = text.partition("\n\n")[0]  # The table of threads is only of use to developers.
+        text += f"\n\n{_NOTES[name]}" if name in _NOTES else ""
         paragraphs += [f"<details><summary>{_DETAILS[name]}</summary>", text, "</details>"] if name in _DETAILS else [text]
     versions = ", ".join(f"{report.title(name)} {version}" for name, version in cpu["versions"].items())
     paragraphs.append(f"Measured on {cpu['date']} on {cpu['machine']['cpu']}, with {versions}.")
@@ -66,11 +77,14 @@ def only_last_jar(text: str, jars: list[str]) -> str:
     def is_earlier(cell: str) -> bool:
         return any(name in (jar, report.title(jar)) for name in re.split(", | / ", cell) for jar in earlier)
 
+    def titled(cell: str) -> str:
+        return re.sub(rf"^{re.escape(last)}(?=,|$)", report.title("scrimp"), report.title(cell))
+
     def reduce(table: re.Match) -> str:
         head, _, *rows = ([cell.strip() for cell in line.split("|")[1:-1]] for line in table[0].splitlines())
         columns = [not is_earlier(cell) and cell != "jar" for cell in head]
         head, *rows = (
-            [re.sub(rf"^{re.escape(last)}(?=,|$)", report.title("scrimp"), cell) for cell in itertools.compress(row, columns)]
+            [titled(cell) for cell in itertools.compress(row, columns)]
             for row in (head, *(row for row in rows if not any(map(is_earlier, row))))
         )
         return report.markdown(head, rows)

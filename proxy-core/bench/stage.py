@@ -36,7 +36,7 @@ class Stage:
 
     def __init__(self, stack: ExitStack) -> None:
         self._stack = stack
-        self.cpus, self.ports = machine.choose_cpus(None, None), machine.Ports()
+        self.cpus, self.ports = machine.choose_cpus(), machine.Ports()
         stack.callback(os.sched_setaffinity, 0, os.sched_getaffinity(0))
         os.sched_setaffinity(0, {self.cpus.load})
         self.directory = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="scrimp-bench-")))

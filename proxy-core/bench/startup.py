@@ -2,7 +2,6 @@
 
 import json
 import os
-import statistics
 import subprocess
 import tempfile
 import time
@@ -18,7 +17,7 @@ import origin
 import peers
 from failure import Failure
 from process import Process
-from report import markdown
+from report import markdown, spread
 from scenarios import HOST
 
 _SCRIPTS = Path(__file__).resolve().parents[2] / "app" / "dist"
@@ -76,17 +75,17 @@ class _Installation:
         command = [self._launcher] if packaged else self._plain
         log = self._home / "log"
         log.unlink(missing_ok=True)
-        self._process = Process([*command, "lb"], self._cpu, log, self._environment)
-        exchange.await_answer("Scrimp LB", self._process, self._port)
+        process = self._process = Process([*command, "lb"], self._cpu, log, self._environment)
+        exchange.await_answer("Scrimp LB", process, self._port)
         # Fields 14 to 17 include the children that have ended, such as a JVM that the launcher ran.
-        ticks = Path(f"/proc/{self._process.pid}/stat").read_text().rpartition(")")[2].split()[11:15]
+        ticks = Path(f"/proc/{process.pid}/stat").read_text().rpartition(")")[2].split()[11:15]
         row = "Start until the first answer, " + ("packaged" if packaged else "plain `java -jar`")
         self.seconds[row].append(sum(map(int, ticks)) / os.sysconf("SC_CLK_TCK"))
         # /readyz cannot be used here, because only one of the processes gets the default HTTP port.
         deadline = time.monotonic() + exchange.START_SECONDS
         while "load balancer ready" not in log.read_text():
-            if time.monotonic() > deadline:
-                raise Failure(f"Scrimp LB did not finish starting: {self._process.last_words()}")
+            if process.ended() or time.monotonic() > deadline:
+                raise Failure(f"Scrimp LB did not finish starting: {process.last_words()}")
             time.sleep(0.1)
 
     def command(self, line: str) -> None:
@@ -110,9 +109,9 @@ class _Installation:
         self.seconds[row].append(usage.ru_utime + usage.ru_stime)
 
 
-def table(java: str, jars: dict[str, Path], say: Callable[[str], None], rounds: int = 1) -> str:
+def table(java: str, jars: dict[str, Path], say: Callable[[str], None], rounds: int = 3) -> str:
     """The scripts for NAME.jar are taken from the directory NAME.dist if it exists, and otherwise from app/dist."""
-    cpus, ports = machine.choose_cpus(None, None), machine.Ports()
+    cpus, ports = machine.choose_cpus(), machine.Ports()
     with ExitStack() as stack:
         directory = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="scrimp-startup-")))
         endpoints = (ports.free(), ports.free())
@@ -138,7 +137,7 @@ def table(java: str, jars: dict[str, Path], say: Callable[[str], None], rounds: 
                 together(_Installation.command, command)
             together(_Installation.stop)
     rows = [
-        [row, *(f"{statistics.median(installation.seconds[row]):.2f}" for installation in installations)]
+        [row, *(spread(installation.seconds[row]) for installation in installations)]
         for row in installations[0].seconds
     ]
     return markdown(["Seconds of CPU time", *jars], rows)

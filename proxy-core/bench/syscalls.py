@@ -39,7 +39,7 @@ def count(peers: list[Peer], scenarios: list[Scenario], say) -> None:
 def _trace(strace: str, stage: Stage, running: Running, scenario: Scenario) -> dict[str, int]:
     # This load warms the proxy up, and shows which thread forwards.
     before = procfs.working(running.process.pid)
-    stage.load.send(scenario, [running.port(scenario)], _SECONDS)
+    stage.load.send_or_fail(scenario, [running.port(scenario)], _SECONDS)
     after = procfs.working(running.process.pid)
     busiest = max(after, key=lambda thread: after[thread] - before.get(thread, 0))
     directory: Path = running.site.directory

@@ -8,6 +8,7 @@ import time
 import unittest
 import zlib
 from contextlib import redirect_stderr, redirect_stdout
+from dataclasses import replace
 from io import StringIO
 from pathlib import Path
 from unittest import mock
@@ -15,16 +16,18 @@ from xml.etree import ElementTree
 
 import chart
 import cli
+import cpu
 import results
 import syscalls
 import tools
 from cpu import FURTHER_SECONDS, Plan, take_windows
 from failure import Failure, Missing
-from load import good_responses, visit_latencies
+from load import Load, good_responses, visit_latencies
 from origin import PAGE
 from peers import OTHERS, Scrimp
 from procfs import worked, working
 from report import cpu_cell, cpu_tables
+from scenarios import BY_NAME
 from warmup import p99
 
 
@@ -70,7 +73,13 @@ class Responses(unittest.TestCase):
 class Ratios(unittest.TestCase):
     def test_are_made_window_by_window_so_that_a_slow_phase_cancels_out(self):
         windows = [window(nginx=10, scrimp=9), window(nginx=20, scrimp=18), window(nginx=10, scrimp=12)]
-        self.assertEqual(cpu_cell(windows, "scrimp"), "0.90 [0.90–1.20]")
+        self.assertEqual(cpu_cell(windows, "scrimp"), "1.00 [0.90–1.20]")
+
+    def test_include_work_that_comes_in_bursts(self):
+        windows = [window(nginx=10, scrimp=cost) for cost in (9, 9, 24, 9, 9)]
+        seen = figures(windows[0]) | {"scenarios": {"small": windows}}
+        self.assertIn("| 1.20 [0.90–2.40] | 1.00, missed |", cpu_tables(seen, ["scrimp"]))
+        self.assertIn(">1.20<", chart.svg(seen, "scrimp"))
 
     def test_use_the_nginx_of_the_same_group(self):
         windows = [window(nginx=10, scrimp=9), window(nginx=20, caddy=60)]
@@ -94,14 +103,21 @@ class Windows(unittest.TestCase):
     def test_are_the_planned_ones_if_our_jar_is_cheap_enough(self):
         self.assertEqual(self.taken([19, 18, 17]), [19, 18, 17])
 
-    def test_go_on_until_the_median_is_good_enough(self):
-        self.assertEqual(self.taken([50, 40, 30, 19, 18, 17]), [30, 19, 18])
+    def test_go_on_until_the_mean_is_good_enough(self):
+        self.assertEqual(self.taken([50, 40, 30, 19, 18, 17, 16]), [19, 18, 17])
 
     def test_end_when_the_time_is_over(self):
         self.assertEqual(self.taken([50, 40, 30, 29, 28], itertools.count(0, FURTHER_SECONDS / 2).__next__), [40, 30, 29])
 
     def test_are_not_replaced_if_requests_failed(self):
         self.assertEqual(self.taken([50, 40, 30, 19], errors={"scrimp": 1}), [50, 40, 30])
+
+    def test_are_not_taken_if_requests_failed_before_them(self):
+        stage, jar = mock.Mock(load=Load(0, Path())), mock.Mock(peer=self.plan.peers[-1])
+        plan = replace(self.plan, training_seconds=1)
+        for failed in ([[0, 3]], [[0, 0], [3]]):
+            with mock.patch("exchange.check"), mock.patch.object(Load, "send", side_effect=failed):
+                self.assertRaisesRegex(Failure, "3 requests failed", cpu._measure_scenario, plan, stage, [jar], BY_NAME["h2"])
 
     def test_have_nginx_in_each_group(self):
         groups = [[peer.name for peer in group] for group in self.plan.groups()]

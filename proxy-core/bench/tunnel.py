@@ -63,7 +63,7 @@ class Run:
 
 def table(java: str, jars: dict[str, Path], say: Callable[[str], None], rounds: int = 5, seconds: int = 2) -> str:
     """The load balancer has one CPU. The backend, the application and the load share the other."""
-    cpus = machine.choose_cpus(None, None)
+    cpus = machine.choose_cpus()
     rows = []
     with running(java, jars, cpus) as (directory, pairs):
         for kind in KINDS:

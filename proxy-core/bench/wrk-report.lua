@@ -2,8 +2,7 @@
 done = function(summary, latency, requests)
   local errors = summary.errors
   io.write(string.format(
-    'FIGURES {"requests":%d,"seconds":%.6f,"bytes":%d,"p50":%d,"p99":%d,"p999":%d,"errors":%d}\n',
-    summary.requests, summary.duration / 1e6, summary.bytes,
-    latency:percentile(50), latency:percentile(99), latency:percentile(99.9),
+    'FIGURES {"requests":%d,"seconds":%.6f,"bytes":%d,"p99":%d,"errors":%d}\n',
+    summary.requests, summary.duration / 1e6, summary.bytes, latency:percentile(99),
     errors.connect + errors.read + errors.write + errors.status + errors.timeout))
 end
