@@ -105,7 +105,8 @@ final class NativeMemoryGuard {
      */
     static LongSupplier ceilingOfProcess() {
         Runtime jvm = Runtime.getRuntime();
-        long freeHeap = jvm.maxMemory() - (jvm.totalMemory() - jvm.freeMemory());
+        long freeHeap =
+                Math.max(0, jvm.maxMemory() - MemoryBudget.HEAP_RESERVE_BYTES - (jvm.totalMemory() - jvm.freeMemory()));
         long withoutCode = residentBytes() + freeHeap + MemoryBudget.DIRECT_BYTES - codeBytes();
         return () -> withoutCode + codeBytes();
     }

@@ -64,6 +64,13 @@ public final class MemoryBudget {
     /** The system property that lowers the limit for kernel buffers to what a container has left for them. */
     public static final String SOCKET_BYTES_PROPERTY = "scrimp.socket-bytes";
 
+    /** The system property that sets {@link #HEAP_RESERVE_BYTES}. */
+    public static final String HEAP_RESERVE_PROPERTY = "scrimp.heap-reserve-bytes";
+
+    /** The part of the JVM's maximum heap that routing data may use, but connections may not. */
+    public static final long HEAP_RESERVE_BYTES = Math.min(
+            Long.getLong(HEAP_RESERVE_PROPERTY, 0), Runtime.getRuntime().maxMemory() / 3);
+
     /** The JVM's limit for direct memory. */
     public static final long DIRECT_BYTES = PlatformDependent.maxDirectMemory();
 
@@ -173,7 +180,8 @@ public final class MemoryBudget {
 
     /** Returns the limit for all connections together. */
     public long limit(Area area) {
-        long free = heapBytes - reservedHeapBytes;
+        // As in usableHeap, a third of the reserve belongs to the garbage collector.
+        long free = heapBytes - Math.max(reservedHeapBytes, HEAP_RESERVE_BYTES / 3 * 2);
         return switch (area) {
             case HEAP -> free - Math.min(banBytes, free / 2);
             case BUFFERS -> bufferBytes;

@@ -3,6 +3,7 @@ package io.scrimplb.app.it;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.routing.balancer.ListenDefaults;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,6 +17,7 @@ final class Machine {
     private final Rig rig;
     private final Path directory;
     private final Admin admin = new Admin(Ports.any());
+    private final int defaultPort = Ports.listen();
     private final ObjectNode config = Site.object()
             .put("bind-address", "127.0.0.1")
             .put("port", Ports.any())
@@ -40,6 +42,7 @@ final class Machine {
         Site.replace(directory.resolve("scrimp.json"), config.toString());
         return rig.scrimp(arguments)
                 .in(directory)
+                .property(ListenDefaults.HTTP_PORT_PROPERTY, defaultPort)
                 .environment("STATE_DIRECTORY", directory.resolve("state").toString())
                 .start();
     }

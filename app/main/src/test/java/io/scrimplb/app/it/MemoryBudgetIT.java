@@ -35,7 +35,6 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -78,10 +77,11 @@ class MemoryBudgetIT {
     }
 
     /** One process takes all floods, so that whatever each flood leaves behind adds up. */
-    @Test
+    @ParameterizedTest
+    @EnumSource(names = {"CONTAINER", "SHIPPED"})
     @Timeout(value = 10, unit = TimeUnit.MINUTES)
-    void theShippedSettingsWithstandOneFloodAfterAnother() throws Exception {
-        withstand(MemoryMode.SHIPPED, Flood.values()).process().awaitLog(EXHAUSTED);
+    void theShippedSettingsWithstandOneFloodAfterAnother(MemoryMode mode) throws Exception {
+        withstand(mode, Flood.values()).process().awaitLog(EXHAUSTED);
     }
 
     private Site.Balancer withstand(MemoryMode mode, Flood... floods) throws Exception {

@@ -55,6 +55,20 @@ record MemoryGroup(Path directory, boolean legacy) implements AutoCloseable {
         return legacy ? number("memory.kmem.tcp.usage_in_bytes", "") : number("memory.stat", "sock ");
     }
 
+    /** Returns the memory of the kernel's own objects. Only version 1 needs it, for {@link #assertHolds}. */
+    long kernelBytes() throws IOException {
+        return legacy ? number("memory.kmem.usage_in_bytes", "") : 0;
+    }
+
+    /** Applies the rule of version 2, where socket buffers count towards the limit, to a group of version 1. */
+    void assertHolds(long peakBytes) throws IOException {
+        if (legacy) {
+            assertThat(peakBytes)
+                    .as("anonymous, socket and kernel memory together")
+                    .isLessThan(number("memory.limit_in_bytes", ""));
+        }
+    }
+
     private long number(String file, String prefix) throws IOException {
         return Files.readAllLines(directory.resolve(file)).stream()
                 .filter(line -> line.startsWith(prefix))

@@ -8,20 +8,26 @@ import java.util.OptionalLong;
 /** The memory settings under which the floods run a load balancer. */
 enum MemoryMode {
     /** The default on a machine of 256 MB. */
-    SMALL(128),
-    /** The default on a machine of 512 MB. It runs in a control group of that limit, where the machine has one. */
-    SHIPPED(192);
+    SMALL(128, 0),
+    /** The default in a container of 192 MB. */
+    CONTAINER(144, 192),
+    /** The default on a machine of 512 MB, and in a container of 256 MB. */
+    SHIPPED(192, 256);
 
     final long bytes;
 
-    MemoryMode(long megabytes) {
+    /** The limit of the control group in which the process runs where the machine has one, or 0 for no group. */
+    private final long groupBytes;
+
+    MemoryMode(long megabytes, long groupMegabytes) {
         this.bytes = megabytes << 20;
+        this.groupBytes = groupMegabytes << 20;
     }
 
     /** Prepares the rig for its next process, and returns the plan that the launcher would choose for that process. */
     MemoryPlan prepare(Rig rig) throws IOException {
-        return this == SHIPPED && rig.confineNext(bytes)
-                ? MemoryPlan.ofContainer(Role.LOAD_BALANCER, OptionalLong.of(bytes), bytes)
+        return groupBytes > 0 && rig.confineNext(groupBytes)
+                ? MemoryPlan.ofContainer(Role.LOAD_BALANCER, OptionalLong.empty(), groupBytes)
                 : MemoryPlan.of(Role.LOAD_BALANCER, OptionalLong.of(bytes), 0);
     }
 }

@@ -22,6 +22,7 @@ final class ResidentMemory implements AutoCloseable {
     private final AtomicLong mostSockets = new AtomicLong();
     private final AtomicLong most = new AtomicLong();
     private final AtomicLong mostAnonymous = new AtomicLong();
+    private final AtomicLong mostCharged = new AtomicLong();
     private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor(task -> {
         Thread thread = new Thread(task, "resident-memory");
         thread.setDaemon(true);
@@ -40,8 +41,24 @@ final class ResidentMemory implements AutoCloseable {
 
     private void look() {
         most.accumulateAndGet(nowKiB(), Math::max);
-        mostAnonymous.accumulateAndGet(kibibytes("RssAnon:"), Math::max);
-        mostSockets.accumulateAndGet(socketKiB(), Math::max);
+        long anonymous = kibibytes("RssAnon:");
+        long sockets = socketKiB();
+        mostAnonymous.accumulateAndGet(anonymous, Math::max);
+        mostSockets.accumulateAndGet(sockets, Math::max);
+        mostCharged.accumulateAndGet(anonymous + sockets + kernelKiB(), Math::max);
+    }
+
+    private long kernelKiB() {
+        try {
+            return group.isPresent() ? group.get().kernelBytes() / 1024 : 0;
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** Returns the highest simultaneous total of anonymous, socket and kernel memory. */
+    long mostChargedKiB() {
+        return mostCharged.get();
     }
 
     /** Without a control group, the kernel only reports the sum for the whole machine. */
@@ -61,12 +78,13 @@ final class ResidentMemory implements AutoCloseable {
 
     /** Describes the highest values so far. It also works after the process has ended. */
     String peaks() {
-        return "%d MB resident (%d MB anonymous), %d MB in the sockets of the %s"
+        return "%d MB resident (%d MB anonymous), %d MB in the sockets of the %s, %d MB unreclaimable at once"
                 .formatted(
                         most.get() / 1024,
                         mostAnonymous.get() / 1024,
                         mostSockets.get() / 1024,
-                        group.isPresent() ? "control group" : "machine");
+                        group.isPresent() ? "control group" : "machine",
+                        mostCharged.get() / 1024);
     }
 
     long nowKiB() {

@@ -71,6 +71,13 @@ final class Rig implements AfterEachCallback {
             return this;
         }
 
+        /** Adds a system property to the JVM options chosen so far. */
+        Launch property(String name, Object value) {
+            jvm = new ArrayList<>(jvm);
+            jvm.add("-D" + name + "=" + value);
+            return this;
+        }
+
         Launch java(Path executable) {
             java = executable;
             return this;
@@ -255,6 +262,7 @@ final class Rig implements AfterEachCallback {
         processes.add(process);
         if (measuresNext) {
             ResidentMemory memory = closing(new ResidentMemory(process.pid(), nextGroup));
+            nextGroup.ifPresent(group -> closing(() -> group.assertHolds(memory.mostChargedKiB() * 1024)));
             closing(() -> Figures.tell("peak memory", memory.peaks()));
             measuresNext = false;
             nextGroup = Optional.empty();

@@ -32,7 +32,10 @@ import org.slf4j.LoggerFactory;
 public record ListenDefaults(InetAddress address, int port, int httpsPort, boolean open, Optional<Problem> problem) {
     private static final Logger log = LoggerFactory.getLogger(ListenDefaults.class);
 
-    private static final int HTTP_PORT = 80;
+    /** The system property that replaces port 80, so that tests on the same host do not compete for one port. */
+    public static final String HTTP_PORT_PROPERTY = "scrimp.default-http-port";
+
+    private static final int HTTP_PORT = Integer.getInteger(HTTP_PORT_PROPERTY, 80);
     private static final int UNPRIVILEGED_HTTP_PORT = 8080;
     private static final int UNPRIVILEGED_HTTPS_PORT = 8443;
 

@@ -22,9 +22,11 @@ import java.util.OptionalLong;
  * @param youngBytes the size of the young generation, or 0 for a fifth of the heap. All of it becomes resident, even
  *     under light load
  * @param optimizing whether the JVM may use its optimizing compiler
- * @param socketBytes what a container has left for the kernel's socket buffers, or 0 outside a container
+ * @param socketBytes the budget for data that is stuck in the kernel's socket buffers, or 0 outside a container
+ * @param reserveBytes the part of the heap that routing data may use, but connections may not
  */
-public record MemoryPlan(long heapBytes, long bufferBytes, long youngBytes, boolean optimizing, long socketBytes) {
+public record MemoryPlan(
+        long heapBytes, long bufferBytes, long youngBytes, boolean optimizing, long socketBytes, long reserveBytes) {
     private static final long MB = 1L << 20;
 
     /** The upper bound on the default memory limit outside a container. */
@@ -38,6 +40,16 @@ public record MemoryPlan(long heapBytes, long bufferBytes, long youngBytes, bool
 
     /** Memory used under load by the optimizing compiler, its profiles and its code. */
     private static final long OPTIMIZING_BYTES = 16 * MB;
+
+    /**
+     * The optimizing compiler's memory is deducted only from the part of a limit that exceeds this size, so that raising
+     * the limit never shrinks the heap. With a smaller limit, the part of the heap that does not fit beside the compiler
+     * and full buffers becomes the {@linkplain #reserveBytes reserve}, which a flood cannot fill.
+     */
+    private static final long COMPILER_DEDUCTED_FROM = 256 * MB;
+
+    /** This much heap is never part of the reserve. It fits into {@link #OPTIMIZING_FROM} even under floods. */
+    private static final long UNRESERVED_HEAP_BYTES = 72 * MB;
 
     /** Options that restrict the JVM to the C1 compiler and make C1 inline more than usual. */
     private static final List<String> QUICK = List.of(
@@ -78,8 +90,8 @@ public record MemoryPlan(long heapBytes, long bufferBytes, long youngBytes, bool
     private static final long LONG_LINE_BUFFER_BYTES = 40 * MB;
 
     /**
-     * Socket buffers get at least this much of a container, and at least a sixth of it. There is room for them even if
-     * the process may use the whole container, because the heap is rarely full and the kernel can drop cached files.
+     * With a configured memory limit, socket buffers get at least this much of a container, and at least a sixth of it.
+     * Ordinary traffic then works even if the limit leaves no room for them.
      */
     private static final long LEAST_SOCKET_BYTES = 32 * MB;
 
@@ -100,6 +112,11 @@ public record MemoryPlan(long heapBytes, long bufferBytes, long youngBytes, bool
                 case BACKEND -> new Baseline(60 * MB, 32 * MB, 32 * MB, 2 * MB);
             };
         }
+
+        /** Returns the size of the smallest process, which is also enough for one that has just started. */
+        long total() {
+            return fixed + leastHeap + leastBuffers;
+        }
     }
 
     /**
@@ -110,13 +127,19 @@ public record MemoryPlan(long heapBytes, long bufferBytes, long youngBytes, bool
      */
     public static MemoryPlan of(Role role, OptionalLong limitBytes, long machineBytes) {
         long limit = limitBytes.orElseGet(() -> automatic(role, machineBytes));
+        return divide(role, limit, limit >= OPTIMIZING_FROM);
+    }
+
+    private static MemoryPlan divide(Role role, long limit, boolean optimizing) {
         Baseline needs = Baseline.of(role);
-        boolean optimizing = limit >= OPTIMIZING_FROM;
-        long rest = Math.max(0, limit - needs.fixed() - (optimizing ? OPTIMIZING_BYTES : 0));
-        long leastBuffers = optimizing ? LONG_LINE_BUFFER_BYTES : needs.leastBuffers();
-        long buffers = wholeMegabytes(Math.max(leastBuffers, rest / 4));
-        long heap = wholeMegabytes(Math.max(needs.leastHeap(), rest - buffers));
-        return new MemoryPlan(heap, buffers, needs.young(), optimizing, 0);
+        long compiler = Math.min(OPTIMIZING_BYTES, Math.max(0, limit - COMPILER_DEDUCTED_FROM));
+        long rest = wholeMegabytes(Math.max(0, limit - needs.fixed() - compiler));
+        long bufferShare = wholeMegabytes(Math.max(needs.leastBuffers(), rest / 4));
+        long heap = Math.max(needs.leastHeap(), rest - bufferShare);
+        long besideCompiler = wholeMegabytes(limit) - needs.fixed() - OPTIMIZING_BYTES;
+        long largeBuffers = wholeMegabytes(Math.max(LONG_LINE_BUFFER_BYTES, besideCompiler / 4));
+        long reserve = Math.max(0, heap - Math.max(UNRESERVED_HEAP_BYTES, besideCompiler - largeBuffers));
+        return new MemoryPlan(heap, optimizing ? largeBuffers : bufferShare, needs.young(), optimizing, 0, reserve);
     }
 
     /** Creates a plan based on the memory of the machine or container in which this process runs. */
@@ -136,8 +159,13 @@ public record MemoryPlan(long heapBytes, long bufferBytes, long youngBytes, bool
         if (!isContainerLimit(availableBytes, root.resolve("proc/meminfo"))) {
             return of(role, limitBytes, availableBytes);
         }
-        if (limitBytes.isEmpty() && Files.isDirectory(root.resolve("run/systemd/system"))) {
-            return ofContainer(role, OptionalLong.of(automatic(role, availableBytes)), availableBytes);
+        if (role == Role.LOAD_BALANCER
+                && limitBytes.isEmpty()
+                && Files.isDirectory(root.resolve("run/systemd/system"))) {
+            long spare = availableBytes
+                    - automatic(role, availableBytes)
+                    - Baseline.of(role).total();
+            return of(role, limitBytes, availableBytes).withSockets(socketBudget(spare));
         }
         return ofContainer(role, limitBytes, availableBytes);
     }
@@ -150,10 +178,27 @@ public record MemoryPlan(long heapBytes, long bufferBytes, long youngBytes, bool
         if (role == Role.BACKEND) {
             return of(role, limitBytes, containerBytes);
         }
-        long limit = limitBytes.orElse(containerBytes / 4 * 3);
-        MemoryPlan plan = of(role, OptionalLong.of(limit), containerBytes);
-        long sockets = Math.max(Math.max(LEAST_SOCKET_BYTES, containerBytes / 6), containerBytes - limit);
-        return new MemoryPlan(plan.heapBytes, plan.bufferBytes, plan.youngBytes, plan.optimizing, sockets);
+        long defaultLimit = containerBytes / 4 * 3;
+        long limit = Math.max(Baseline.of(role).total(), limitBytes.orElse(defaultLimit));
+        long sockets = socketBudget(containerBytes - limit);
+        if (limitBytes.isPresent()) {
+            sockets = Math.max(sockets, Math.max(LEAST_SOCKET_BYTES, containerBytes / 6));
+        }
+        // A small container has no room for the optimizing compiler, even if the configured limit is high enough.
+        boolean optimizing = Math.min(limit, defaultLimit) >= OPTIMIZING_FROM;
+        return divide(role, limit, optimizing).withSockets(sockets);
+    }
+
+    /**
+     * Returns the socket budget that fits into the spare memory of a control group. The budget counts only data that is
+     * stuck, so a third of the spare memory is kept for data in transit and for the kernel's overhead.
+     */
+    private static long socketBudget(long spareBytes) {
+        return Math.max(MemoryBudget.CLIENT_SHARE_BYTES, wholeMegabytes(spareBytes * 2 / 3));
+    }
+
+    private MemoryPlan withSockets(long bytes) {
+        return new MemoryPlan(heapBytes, bufferBytes, youngBytes, optimizing, bytes, reserveBytes);
     }
 
     /**
@@ -176,7 +221,7 @@ public record MemoryPlan(long heapBytes, long bufferBytes, long youngBytes, bool
         Baseline needs = Baseline.of(Role.LOAD_BALANCER);
         long buffers = Math.max(needs.leastBuffers(), bufferBytes - HTTP3_BYTES / 4);
         long heap = Math.max(needs.leastHeap(), heapBytes + bufferBytes - HTTP3_BYTES - buffers);
-        return new MemoryPlan(heap, buffers, youngBytes, optimizing, socketBytes);
+        return new MemoryPlan(heap, buffers, youngBytes, optimizing, socketBytes, reserveBytes);
     }
 
     /**
@@ -235,6 +280,9 @@ public record MemoryPlan(long heapBytes, long bufferBytes, long youngBytes, bool
         }
         if (socketBytes > 0) {
             options.add("-D" + MemoryBudget.SOCKET_BYTES_PROPERTY + "=" + socketBytes);
+        }
+        if (reserveBytes > 0) {
+            options.add("-D" + MemoryBudget.HEAP_RESERVE_PROPERTY + "=" + reserveBytes);
         }
         if (youngBytes > 0) {
             options.add("-Xmn" + youngBytes / MB + "m");

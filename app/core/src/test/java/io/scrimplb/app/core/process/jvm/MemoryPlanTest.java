@@ -6,7 +6,9 @@ import io.scrimplb.membership.Role;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.OptionalLong;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -18,16 +20,16 @@ class MemoryPlanTest {
     /** The table in operations.md. */
     @ParameterizedTest
     @CsvSource({
-        "104, 24, 8, false",
-        "128, 42, 14, false",
-        "192, 64, 40, true",
-        "256, 126, 42, true",
-        "512, 318, 106, true",
-        "1024, 702, 234, true"
+        "104, 24, 8, false, 0",
+        "128, 42, 14, false, 0",
+        "192, 90, 40, true, 18",
+        "256, 138, 42, true, 12",
+        "512, 318, 106, true, 0",
+        "1024, 702, 234, true, 0"
     })
-    void aLimitIsDivided(long limit, long heap, long buffers, boolean optimizing) {
+    void aLimitIsDivided(long limit, long heap, long buffers, boolean optimizing, long reserve) {
         assertThat(MemoryPlan.of(Role.LOAD_BALANCER, OptionalLong.of(limit * MB), 0))
-                .isEqualTo(new MemoryPlan(heap * MB, buffers * MB, 0, optimizing, 0));
+                .isEqualTo(new MemoryPlan(heap * MB, buffers * MB, 0, optimizing, 0, reserve * MB));
     }
 
     @ParameterizedTest
@@ -48,7 +50,7 @@ class MemoryPlanTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"128, 104, 32", "192, 144, 48", "256, 192, 64", "512, 384, 128", "4096, 3072, 1024"})
+    @CsvSource({"128, 104, 16", "192, 144, 32", "256, 192, 42", "512, 384, 85", "4096, 3072, 682"})
     void aContainerGivesMostOfItsLimit(long container, long limit, long sockets) {
         assertThat(MemoryPlan.ofContainer(Role.LOAD_BALANCER, OptionalLong.empty(), container * MB)
                         .options())
@@ -73,7 +75,37 @@ class MemoryPlanTest {
         MemoryPlan service = MemoryPlan.ofSystem(Role.LOAD_BALANCER, OptionalLong.empty(), 512 * MB, root);
 
         assertThat(container.options()).contains("-Xmx222m");
-        assertThat(service.options()).contains("-Xmx64m");
+        assertThat(service.options()).contains("-Xmx90m", "-Dscrimp.socket-bytes=" + 144 * MB);
+    }
+
+    @Test
+    void raisingTheLimitNeverShrinksTheHeapOrTheBuffers() {
+        List<MemoryPlan> plans = LongStream.iterate(64 * MB, limit -> limit <= 1024 * MB, limit -> limit + MB / 2)
+                .mapToObj(limit -> MemoryPlan.of(Role.LOAD_BALANCER, OptionalLong.of(limit), 0))
+                .toList();
+
+        assertThat(plans).map(MemoryPlan::heapBytes).isSorted();
+        assertThat(plans).map(plan -> plan.heapBytes() - plan.reserveBytes()).isSorted();
+        assertThat(plans).map(MemoryPlan::bufferBytes).isSorted();
+        assertThat(plans).map(plan -> plan.withHttp3().bufferBytes()).isSorted();
+        assertThat(plans).map(plan -> plan.withHttp3().heapBytes()).isSorted();
+    }
+
+    /** Under floods, the sockets hold up to half as much again as their budget. */
+    @Test
+    void aProcessThatSizesItselfLeavesRoomForItsSockets() {
+        for (long container = 128 * MB; container <= 4096 * MB; container += MB) {
+            MemoryPlan plan = MemoryPlan.ofContainer(Role.LOAD_BALANCER, OptionalLong.empty(), container);
+            long process = Math.max(104 * MB, container / 4 * 3);
+
+            assertThat(process + plan.socketBytes() * 3 / 2).isLessThanOrEqualTo(container);
+        }
+    }
+
+    @Test
+    void aSmallContainerKeepsTheConfiguredHeapButNotTheOptimizingCompiler() {
+        assertThat(MemoryPlan.ofContainer(Role.LOAD_BALANCER, OptionalLong.of(192 * MB), 192 * MB))
+                .isEqualTo(new MemoryPlan(90 * MB, 30 * MB, 0, false, 32 * MB, 18 * MB));
     }
 
     @Test
