@@ -10,6 +10,23 @@ import java.util.Set;
 
 /** Determines which hosts a certificate covers. Stateless. */
 public final class CertificateNames {
+    /**
+     * The domains that exist only in private networks (RFC 6761, RFC 6762 with its appendix G, and RFC 8375). They are
+     * written into the root certificate of the local CA, so an existing root would not cover a domain that is added here.
+     */
+    public static final List<String> LOCAL_DOMAINS = List.of(
+            "localhost",
+            "local",
+            "lan",
+            "internal",
+            "home.arpa",
+            "home",
+            "corp",
+            "intranet",
+            "private",
+            "test",
+            "example");
+
     private static final int TYPE_DNS = 2;
     private static final int TYPE_IP = 7;
     private static final String WILDCARD = "*.";
@@ -47,5 +64,16 @@ public final class CertificateNames {
     /** Returns whether any of {@code names} covers the host. The host may itself be a wildcard. */
     public static boolean covers(Set<String> names, String host) {
         return names.contains(host) || names.contains(wildcard(host));
+    }
+
+    /** Returns whether a lower-case host name or wildcard is in one of the {@link #LOCAL_DOMAINS}. */
+    public static boolean isLocal(String host) {
+        for (String domain : LOCAL_DOMAINS) {
+            int start = host.length() - domain.length();
+            if (host.endsWith(domain) && (start == 0 || host.charAt(start - 1) == '.')) {
+                return true;
+            }
+        }
+        return false;
     }
 }
