@@ -32,7 +32,7 @@ import io.scrimplb.proxy.telemetry.RequestCounters;
 import io.scrimplb.proxy.telemetry.UpstreamCondition;
 import io.scrimplb.proxy.tls.CompiledTls;
 import io.scrimplb.proxy.tls.TlsContextFactory;
-import io.scrimplb.proxy.transport.TrustedNetworks;
+import io.scrimplb.proxy.transport.NetworkSet;
 import io.scrimplb.proxy.upstream.Upstream;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -241,17 +241,17 @@ final class CompiledSpec {
                 new IdentityHeaders(spec.identity().headers()));
     }
 
-    private static TrustedNetworks validNetworks(List<String> networks, List<SpecProblem> problems) {
+    private static NetworkSet validNetworks(List<String> networks, List<SpecProblem> problems) {
         List<String> good = new ArrayList<>();
         for (String network : networks) {
             try {
-                TrustedNetworks.parse(List.of(network));
+                NetworkSet.parse(List.of(network));
                 good.add(network);
             } catch (IllegalArgumentException e) {
                 problems.add(new SpecProblem(SpecProblem.Kind.TRUSTED_PROXIES, "", String.valueOf(e.getMessage())));
             }
         }
-        return TrustedNetworks.parse(good);
+        return NetworkSet.parse(good);
     }
 
     private static <T> void keep(ListenerHandle handle, @Nullable T had, Map<ListenerHandle, T> in) {

@@ -29,9 +29,9 @@ import io.scrimplb.proxy.tls.TlsContextFactory;
 import io.scrimplb.proxy.transport.EventLoops;
 import io.scrimplb.proxy.transport.Loop;
 import io.scrimplb.proxy.transport.MemoryBudget;
+import io.scrimplb.proxy.transport.NetworkSet;
 import io.scrimplb.proxy.transport.Prober;
 import io.scrimplb.proxy.transport.Sweepable;
-import io.scrimplb.proxy.transport.TrustedNetworks;
 import io.scrimplb.proxy.tunnel.Destination;
 import io.scrimplb.proxy.tunnel.TunnelHub;
 import io.scrimplb.proxy.tunnel.TunnelTarget;
@@ -363,7 +363,7 @@ public final class ProxyEngine implements ProxyServer {
      * Sets the networks from which parent load balancers may connect to the {@linkplain ListenerSpec#forParents
      * listeners reserved for them}. Initially, no network is allowed.
      */
-    public void admitParents(TrustedNetworks parents) {
+    public void admitParents(NetworkSet parents) {
         context.parents(parents);
     }
 

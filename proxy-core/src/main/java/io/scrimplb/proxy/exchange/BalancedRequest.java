@@ -6,7 +6,7 @@ import io.scrimplb.proxy.http.ForwardedClient;
 import io.scrimplb.proxy.http.HeaderField;
 import io.scrimplb.proxy.http.HeaderLines;
 import io.scrimplb.proxy.http.RequestHead;
-import io.scrimplb.proxy.transport.TrustedNetworks;
+import io.scrimplb.proxy.transport.NetworkSet;
 import java.net.InetAddress;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param trusted the trusted proxies, used to find the client's address in {@code X-Forwarded-For}. If {@code peer} is
  *     not one of them, the caller passes an empty set and the header is ignored
  */
-record BalancedRequest(RequestHead head, InetAddress peer, TrustedNetworks trusted) implements RequestView {
+record BalancedRequest(RequestHead head, InetAddress peer, NetworkSet trusted) implements RequestView {
 
     @Override
     public InetAddress client() {

@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import io.netty.channel.Channel;
 import io.scrimplb.proxy.tls.TlsSession;
 import io.scrimplb.proxy.transport.ClientAddresses;
-import io.scrimplb.proxy.transport.TrustedNetworks;
+import io.scrimplb.proxy.transport.NetworkSet;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import org.jspecify.annotations.Nullable;
@@ -39,7 +39,7 @@ public record ClientPeer(
      * Returns whether this client's forwarding headers are trusted, based on its address. With the PROXY protocol, the
      * address comes from the PROXY header.
      */
-    boolean trusted(TrustedNetworks networks) {
+    boolean trusted(NetworkSet networks) {
         return !addresses.anonymous() && networks.contains(inet);
     }
 

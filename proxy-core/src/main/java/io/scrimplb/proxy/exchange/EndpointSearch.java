@@ -18,8 +18,8 @@ import io.scrimplb.proxy.spec.HealthSpec;
 import io.scrimplb.proxy.spec.ProxyProtocol;
 import io.scrimplb.proxy.tls.EndpointTlsException;
 import io.scrimplb.proxy.transport.ConnectFailures;
+import io.scrimplb.proxy.transport.NetworkSet;
 import io.scrimplb.proxy.transport.ProxyHeader;
-import io.scrimplb.proxy.transport.TrustedNetworks;
 import io.scrimplb.proxy.upstream.Attempt;
 import io.scrimplb.proxy.upstream.ConnectRace;
 import io.scrimplb.proxy.upstream.Upstream;
@@ -385,7 +385,7 @@ public final class EndpointSearch {
     }
 
     /** Passes the request to the balancer if its policy needs request data. */
-    void describe(RequestHead head, TrustedNetworks trusted) {
+    void describe(RequestHead head, NetworkSet trusted) {
         if (upstream().balancer().reads()) {
             attempt.describe(new BalancedRequest(head, client().inet(), trusted));
         }

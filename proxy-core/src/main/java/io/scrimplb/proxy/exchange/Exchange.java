@@ -29,9 +29,9 @@ import io.scrimplb.proxy.transport.ClientAddresses;
 import io.scrimplb.proxy.transport.Footprint;
 import io.scrimplb.proxy.transport.Loop;
 import io.scrimplb.proxy.transport.MemoryBudget.Area;
+import io.scrimplb.proxy.transport.NetworkSet;
 import io.scrimplb.proxy.transport.PausedTransfer;
 import io.scrimplb.proxy.transport.RequestPacer;
-import io.scrimplb.proxy.transport.TrustedNetworks;
 import io.scrimplb.proxy.upstream.Attempt;
 import io.scrimplb.proxy.upstream.ConnectRace;
 import io.scrimplb.proxy.upstream.PendingConnection;
@@ -275,7 +275,7 @@ public final class Exchange {
         facts.logged = new LogFilter(false, 0);
         facts.isQuestion = from.isQuestion();
         progress.begin(now());
-        accounting.begin(from, head, facts, now(), TrustedNetworks.NONE);
+        accounting.begin(from, head, facts, now(), NetworkSet.NONE);
         accounting.counters(null, upstream);
         forward(upstream, head, Unpooled.EMPTY_BUFFER);
     }
@@ -1066,8 +1066,8 @@ public final class Exchange {
     }
 
     /** Returns the proxies whose forwarding headers are trusted for this request. */
-    private TrustedNetworks proxies() {
-        return trusted ? snapshot().trusted(client().listener()) : TrustedNetworks.NONE;
+    private NetworkSet proxies() {
+        return trusted ? snapshot().trusted(client().listener()) : NetworkSet.NONE;
     }
 
     private long now() {

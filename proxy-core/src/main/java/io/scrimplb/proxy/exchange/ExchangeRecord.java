@@ -13,7 +13,7 @@ import io.scrimplb.proxy.telemetry.RequestCounters;
 import io.scrimplb.proxy.telemetry.RequestSeverity;
 import io.scrimplb.proxy.tls.TlsSession;
 import io.scrimplb.proxy.transport.Loop;
-import io.scrimplb.proxy.transport.TrustedNetworks;
+import io.scrimplb.proxy.transport.NetworkSet;
 import io.scrimplb.proxy.upstream.Upstream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -64,7 +64,7 @@ public final class ExchangeRecord {
     }
 
     /** @param trusted the networks whose {@code X-Forwarded-For} header is trusted */
-    void begin(ClientStream from, RequestHead head, RequestFacts about, long start, TrustedNetworks trusted) {
+    void begin(ClientStream from, RequestHead head, RequestFacts about, long start, NetworkSet trusted) {
         client = from;
         facts = about;
         counters = null;

@@ -27,7 +27,7 @@ import io.scrimplb.proxy.telemetry.RequestCounters;
 import io.scrimplb.proxy.tls.ClientCertificate;
 import io.scrimplb.proxy.tls.TlsSession;
 import io.scrimplb.proxy.transport.Loop;
-import io.scrimplb.proxy.transport.TrustedNetworks;
+import io.scrimplb.proxy.transport.NetworkSet;
 import io.scrimplb.proxy.upstream.Upstream;
 import java.net.InetAddress;
 import java.util.Objects;
@@ -356,7 +356,7 @@ final class FilterRunner extends ParsedRequest {
     public InetAddress client() {
         return ForwardedClient.of(
                 head(),
-                trusted ? snapshot().trusted(stream().listener()) : TrustedNetworks.NONE,
+                trusted ? snapshot().trusted(stream().listener()) : NetworkSet.NONE,
                 stream().peer().inet());
     }
 

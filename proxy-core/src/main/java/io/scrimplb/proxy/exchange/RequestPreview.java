@@ -21,7 +21,7 @@ import io.scrimplb.proxy.routing.ProxyTrust;
 import io.scrimplb.proxy.routing.Route;
 import io.scrimplb.proxy.routing.Snapshot;
 import io.scrimplb.proxy.spec.CompressSpec;
-import io.scrimplb.proxy.transport.TrustedNetworks;
+import io.scrimplb.proxy.transport.NetworkSet;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
@@ -40,7 +40,7 @@ public final class RequestPreview extends ParsedRequest {
     private final RequestHead head;
     private final InetAddress peer;
     private final boolean secure;
-    private final TrustedNetworks trusted;
+    private final NetworkSet trusted;
     private final List<PassedFilter> filters = new ArrayList<>();
     private @Nullable Route route;
     private @Nullable LocalReply reply;
@@ -82,7 +82,7 @@ public final class RequestPreview extends ParsedRequest {
         this.head = head;
         this.peer = peer;
         this.secure = secure;
-        this.trusted = snapshot.trusted().contains(peer) ? snapshot.trusted() : TrustedNetworks.NONE;
+        this.trusted = snapshot.trusted().contains(peer) ? snapshot.trusted() : NetworkSet.NONE;
         ProxyTrust trust = snapshot.trust();
         head.removeIdentity(
                 trust.identityHeaders(), trust.identity().contains(peer) ? Sender.IDENTITY_PROXY : Sender.CLIENT);
@@ -187,7 +187,7 @@ public final class RequestPreview extends ParsedRequest {
 
     @Override
     public boolean trusted() {
-        return trusted != TrustedNetworks.NONE;
+        return trusted != NetworkSet.NONE;
     }
 
     @Override

@@ -2,7 +2,7 @@ package io.scrimplb.proxy.filter;
 
 import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.telemetry.ErrorCause;
-import io.scrimplb.proxy.transport.TrustedNetworks;
+import io.scrimplb.proxy.transport.NetworkSet;
 import java.net.InetAddress;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -15,11 +15,11 @@ final class AllowFilter implements RequestFilter {
     private static final LocalReply REFUSAL =
             new LocalReply(403, ErrorCause.NOT_ALLOWED, "your address is not allowed to access this application", 0);
 
-    private final TrustedNetworks networks;
+    private final NetworkSet networks;
     private final boolean allows;
 
     AllowFilter(List<String> networks, boolean allows) {
-        this.networks = TrustedNetworks.parse(networks);
+        this.networks = NetworkSet.parse(networks);
         this.allows = allows;
     }
 

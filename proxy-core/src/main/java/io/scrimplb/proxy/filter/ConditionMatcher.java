@@ -10,7 +10,7 @@ import io.scrimplb.proxy.http.RequestHead;
 import io.scrimplb.proxy.http.RequestPath;
 import io.scrimplb.proxy.spec.Condition;
 import io.scrimplb.proxy.spec.PathPrefix;
-import io.scrimplb.proxy.transport.TrustedNetworks;
+import io.scrimplb.proxy.transport.NetworkSet;
 import java.net.InetAddress;
 import java.util.HexFormat;
 import java.util.List;
@@ -33,7 +33,7 @@ final class ConditionMatcher {
     private final List<String> exactPaths;
     private final List<String> suffixes;
     private final int shortestSuffix;
-    private final TrustedNetworks clients;
+    private final NetworkSet clients;
 
     private final Reading reading;
     private final boolean lenient;
@@ -74,7 +74,7 @@ final class ConditionMatcher {
         suffixes = List.copyOf(
                 condition.suffixes().stream().map(RequestPath::bytesOf).toList());
         shortestSuffix = suffixes.stream().mapToInt(String::length).min().orElse(0);
-        clients = condition.clients().isEmpty() ? TrustedNetworks.ALL : TrustedNetworks.parse(condition.clients());
+        clients = condition.clients().isEmpty() ? NetworkSet.ALL : NetworkSet.parse(condition.clients());
     }
 
     private ConditionMatcher(ConditionMatcher model, List<String> prefixes, List<String> exactPaths) {

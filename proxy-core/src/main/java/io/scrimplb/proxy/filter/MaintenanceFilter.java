@@ -3,7 +3,7 @@ package io.scrimplb.proxy.filter;
 import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.spec.MaintenanceSpec;
 import io.scrimplb.proxy.telemetry.ErrorCause;
-import io.scrimplb.proxy.transport.TrustedNetworks;
+import io.scrimplb.proxy.transport.NetworkSet;
 import java.net.InetAddress;
 import java.time.Instant;
 import java.util.concurrent.TimeUnit;
@@ -18,12 +18,12 @@ final class MaintenanceFilter implements RequestFilter {
 
     private final String message;
     private final long endMillis;
-    private final TrustedNetworks allowed;
+    private final NetworkSet allowed;
 
     MaintenanceFilter(MaintenanceSpec spec) {
         message = spec.message().isBlank() ? USUAL_MESSAGE : spec.message();
         endMillis = spec.until().map(MaintenanceFilter::millis).orElse(Long.MAX_VALUE);
-        allowed = TrustedNetworks.parse(spec.allowed());
+        allowed = NetworkSet.parse(spec.allowed());
     }
 
     /** Returns whether a reply contains a custom maintenance message from the operator. */

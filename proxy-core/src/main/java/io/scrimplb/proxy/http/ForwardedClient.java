@@ -1,7 +1,7 @@
 package io.scrimplb.proxy.http;
 
 import io.netty.util.NetUtil;
-import io.scrimplb.proxy.transport.TrustedNetworks;
+import io.scrimplb.proxy.transport.NetworkSet;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;
@@ -38,7 +38,7 @@ public final class ForwardedClient {
      * @param peer the direct sender. It counts as the client if it is untrusted or sends neither header
      * @return the client's address, or 0.0.0.0 if that address is malformed
      */
-    public static InetAddress of(RequestHead head, TrustedNetworks trusted, InetAddress peer) {
+    public static InetAddress of(RequestHead head, NetworkSet trusted, InetAddress peer) {
         if (!trusted.contains(peer)) {
             return peer;
         }
@@ -55,15 +55,15 @@ public final class ForwardedClient {
      * client.
      */
     public static InetAddress namedByLoadBalancer(RequestHead head, InetAddress peer) {
-        InetAddress client = named(head.lines, HeaderField.X_REAL_IP, TrustedNetworks.NONE);
+        InetAddress client = named(head.lines, HeaderField.X_REAL_IP, NetworkSet.NONE);
         if (client == null) {
-            client = named(head.lines, HeaderField.X_FORWARDED_FOR, TrustedNetworks.NONE);
+            client = named(head.lines, HeaderField.X_FORWARDED_FOR, NetworkSet.NONE);
         }
         return client == null ? peer : client;
     }
 
     /** Finds the client address in the headers of the given kind. Returns null if there are no such headers. */
-    private static @Nullable InetAddress named(HeaderLines lines, int kind, TrustedNetworks trusted) {
+    private static @Nullable InetAddress named(HeaderLines lines, int kind, NetworkSet trusted) {
         byte[] b = lines.bytes;
         InetAddress client = null;
         for (int i = lines.count - 1; i >= 0; i--) {

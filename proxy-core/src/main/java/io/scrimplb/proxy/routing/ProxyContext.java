@@ -4,7 +4,7 @@ import io.scrimplb.proxy.telemetry.AccessLog;
 import io.scrimplb.proxy.telemetry.ApplicationCounters;
 import io.scrimplb.proxy.telemetry.RequestCounters;
 import io.scrimplb.proxy.telemetry.StripedCounters;
-import io.scrimplb.proxy.transport.TrustedNetworks;
+import io.scrimplb.proxy.transport.NetworkSet;
 import io.scrimplb.proxy.upstream.EndpointTrials;
 import java.time.Duration;
 import java.util.function.Supplier;
@@ -22,7 +22,7 @@ public final class ProxyContext {
     private final StripedCounters activity;
 
     private final EndpointTrials trials = new EndpointTrials();
-    private volatile TrustedNetworks parents = TrustedNetworks.NONE;
+    private volatile NetworkSet parents = NetworkSet.NONE;
     private volatile boolean draining;
     private volatile long routesExpireNanos = System.nanoTime() + Long.MAX_VALUE / 2;
     private final long firstRequestNanos;
@@ -126,11 +126,11 @@ public final class ProxyContext {
     }
 
     /** Returns the networks from which parent load balancers may connect. */
-    public TrustedNetworks parents() {
+    public NetworkSet parents() {
         return parents;
     }
 
-    public void parents(TrustedNetworks next) {
+    public void parents(NetworkSet next) {
         parents = next;
     }
 }

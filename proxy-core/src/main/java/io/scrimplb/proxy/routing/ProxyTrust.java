@@ -1,7 +1,7 @@
 package io.scrimplb.proxy.routing;
 
 import io.scrimplb.proxy.http.IdentityHeaders;
-import io.scrimplb.proxy.transport.TrustedNetworks;
+import io.scrimplb.proxy.transport.NetworkSet;
 
 /**
  * Specifies which front-end proxies are trusted, and for what. Immutable.
@@ -10,8 +10,7 @@ import io.scrimplb.proxy.transport.TrustedNetworks;
  * @param identity the proxies trusted to report a logged-in user
  * @param identityHeaders the headers that identify a user. They are stripped unless the sender is trusted
  */
-public record ProxyTrust(TrustedNetworks forwarding, TrustedNetworks identity, IdentityHeaders identityHeaders) {
+public record ProxyTrust(NetworkSet forwarding, NetworkSet identity, IdentityHeaders identityHeaders) {
     /** Trusts no proxy. */
-    public static final ProxyTrust NONE =
-            new ProxyTrust(TrustedNetworks.NONE, TrustedNetworks.NONE, IdentityHeaders.WELL_KNOWN);
+    public static final ProxyTrust NONE = new ProxyTrust(NetworkSet.NONE, NetworkSet.NONE, IdentityHeaders.WELL_KNOWN);
 }

@@ -5,7 +5,7 @@ import io.scrimplb.proxy.spec.EndpointTimeouts;
 import io.scrimplb.proxy.spec.LimitSpec;
 import io.scrimplb.proxy.spec.TimeoutSpec;
 import io.scrimplb.proxy.tls.CertificateTable;
-import io.scrimplb.proxy.transport.TrustedNetworks;
+import io.scrimplb.proxy.transport.NetworkSet;
 import io.scrimplb.proxy.upstream.Upstream;
 import java.time.Duration;
 import java.util.HashSet;
@@ -181,7 +181,7 @@ public final class Snapshot {
         return trust;
     }
 
-    public TrustedNetworks trusted() {
+    public NetworkSet trusted() {
         return trust.forwarding();
     }
 
@@ -189,8 +189,8 @@ public final class Snapshot {
      * Returns the networks whose forwarding headers are trusted on a listener. On a listener reserved for parent load
      * balancers, every peer is trusted, because anyone else is rejected on connecting.
      */
-    public TrustedNetworks trusted(ListenerHandle listener) {
-        return listener.forParents() ? TrustedNetworks.ALL : trusted();
+    public NetworkSet trusted(ListenerHandle listener) {
+        return listener.forParents() ? NetworkSet.ALL : trusted();
     }
 
     /** Number of routes of all open listeners. */

@@ -19,7 +19,7 @@ import io.scrimplb.proxy.spec.ChallengeSpec;
 import io.scrimplb.proxy.spec.HttpListenerSpec;
 import io.scrimplb.proxy.spec.TcpListenerSpec;
 import io.scrimplb.proxy.telemetry.ErrorCause;
-import io.scrimplb.proxy.transport.TrustedNetworks;
+import io.scrimplb.proxy.transport.NetworkSet;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.util.List;
@@ -151,7 +151,7 @@ class BanTest {
                 .upstream("app", endpoint.address())
                 .upstream("echo", proxy.with(new TcpEchoEndpoint()).address())
                 .route("a.test", "/", "app"));
-        proxy.server().admitParents(TrustedNetworks.ALL);
+        proxy.server().admitParents(NetworkSet.ALL);
         RawClient parent = connect("web");
         RawClient session = connect("raw").send(header(BANNED) + "a");
         assertThat(parent.get("a.test", "/", FOR_BANNED).status()).isEqualTo(200);

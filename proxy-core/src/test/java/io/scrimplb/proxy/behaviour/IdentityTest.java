@@ -9,7 +9,7 @@ import io.scrimplb.proxy.spec.HeadersSpec;
 import io.scrimplb.proxy.spec.HttpListenerSpec;
 import io.scrimplb.proxy.spec.IdentitySpec;
 import io.scrimplb.proxy.spec.ProxySpec;
-import io.scrimplb.proxy.transport.TrustedNetworks;
+import io.scrimplb.proxy.transport.NetworkSet;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -46,7 +46,7 @@ class IdentityTest {
                         spec.trustedProxies(),
                         new IdentitySpec(List.of("X-Staff-Id"), List.of(identityProxies)))))
                 .isEmpty();
-        proxy.server().admitParents(TrustedNetworks.ALL);
+        proxy.server().admitParents(NetworkSet.ALL);
         return proxy.client();
     }
 

@@ -32,7 +32,7 @@ import io.scrimplb.proxy.spec.RewriteSpec;
 import io.scrimplb.proxy.spec.RouteSpec;
 import io.scrimplb.proxy.spec.TimeoutSpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;
-import io.scrimplb.proxy.transport.TrustedNetworks;
+import io.scrimplb.proxy.transport.NetworkSet;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -294,7 +294,7 @@ class TreeProtectionTest {
     private EndpointSpec child(String name, Optional<Rewrites> announced, FilterSpec... filters) {
         ProxyEngine child = parent.with(ProxyEngine.create(ProxyOptions.defaults()));
         children.add(child);
-        child.admitParents(TrustedNetworks.parse(List.of("127.0.0.1")));
+        child.admitParents(NetworkSet.parse(List.of("127.0.0.1")));
         InetSocketAddress anyPort = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
         assertThat(child.apply(new ProxySpec(
                         1,

@@ -18,7 +18,7 @@ import io.scrimplb.proxy.telemetry.DropReason;
 import io.scrimplb.proxy.telemetry.ListenerCounters;
 import io.scrimplb.proxy.transport.DatagramState;
 import io.scrimplb.proxy.transport.ListenAddress;
-import io.scrimplb.proxy.transport.TrustedNetworks;
+import io.scrimplb.proxy.transport.NetworkSet;
 import io.scrimplb.proxy.tunnel.Destination;
 import io.scrimplb.proxy.tunnel.TestTunnel;
 import io.scrimplb.proxy.tunnel.TunnelAgent;
@@ -147,7 +147,7 @@ class UdpWaysTest {
             proxy.with(new TunnelAgent(channel -> {}, child::fromParent)).follow(Set.of(tunnel.port()));
             tunnel.awaitOpen();
         } else {
-            child.admitParents(TrustedNetworks.ALL);
+            child.admitParents(NetworkSet.ALL);
         }
         InetSocketAddress way = tunnelled ? new InetSocketAddress(TestTunnel.HOST, below.getPort()) : below;
         InetSocketAddress top = serve(

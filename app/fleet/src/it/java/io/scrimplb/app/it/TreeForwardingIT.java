@@ -18,7 +18,7 @@ import io.scrimplb.proxy.spec.QueueSpec;
 import io.scrimplb.proxy.spec.RouteSpec;
 import io.scrimplb.proxy.spec.TimeoutSpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;
-import io.scrimplb.proxy.transport.TrustedNetworks;
+import io.scrimplb.proxy.transport.NetworkSet;
 import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -202,7 +202,7 @@ class TreeForwardingIT {
     }
 
     private void asChild(ProxyEngine proxy, List<EndpointSpec> endpoints) {
-        proxy.admitParents(TrustedNetworks.parse(List.of("127.0.0.1")));
+        proxy.admitParents(NetworkSet.parse(List.of("127.0.0.1")));
         apply(proxy, Optional.of(""), PATIENT, endpoints);
     }
 

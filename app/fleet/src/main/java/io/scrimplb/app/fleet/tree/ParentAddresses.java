@@ -5,7 +5,7 @@ import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.TunnelMode;
-import io.scrimplb.proxy.transport.TrustedNetworks;
+import io.scrimplb.proxy.transport.NetworkSet;
 import io.scrimplb.seed.address.HostAddresses;
 import io.scrimplb.seed.address.PrivateAddresses;
 import java.net.InetAddress;
@@ -79,14 +79,14 @@ public final class ParentAddresses {
      *
      * @param named additional networks from {@code parents.source-addresses}
      */
-    static TrustedNetworks admitted(Set<InetAddress> parents, List<AddressRange> named, TunnelMode tunnel) {
+    static NetworkSet admitted(Set<InetAddress> parents, List<AddressRange> named, TunnelMode tunnel) {
         if (tunnel == TunnelMode.ON) {
-            return TrustedNetworks.NONE;
+            return NetworkSet.NONE;
         }
         Stream<InetAddress> direct = parents.stream()
                 .filter(parent -> tunnel == TunnelMode.OFF
                         || (PrivateAddresses.isPrivate(parent) && !HostAddresses.isLocal(parent)));
-        return TrustedNetworks.parse(Stream.concat(
+        return NetworkSet.parse(Stream.concat(
                         direct.map(InetAddress::getHostAddress), named.stream().map(AddressRange::toString))
                 .toList());
     }
