@@ -38,6 +38,7 @@
     <acme4j.version>4.0.0</acme4j.version>
     <jose4j.version>0.9.7</jose4j.version>
     <bcrypt.version>0.10.2</bcrypt.version>
+    <commons-codec.version>1.23.0</commons-codec.version>
     <awssdk.version>2.57.8</awssdk.version>
     <s3proxy.version>4.1.0</s3proxy.version>
     <preact.version>10.28.0</preact.version>
@@ -297,6 +298,11 @@
         <groupId>at.favre.lib</groupId>
         <artifactId>bcrypt</artifactId>
         <version>${bcrypt.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>commons-codec</groupId>
+        <artifactId>commons-codec</artifactId>
+        <version>${commons-codec.version}</version>
       </dependency>
       <dependency>
         <groupId>info.picocli</groupId>

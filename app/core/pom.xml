@@ -18,6 +18,10 @@
       <artifactId>bcrypt</artifactId>
     </dependency>
     <dependency>
+      <groupId>commons-codec</groupId>
+      <artifactId>commons-codec</artifactId>
+    </dependency>
+    <dependency>
       <groupId>io.scrimplb</groupId>
       <artifactId>scrimp-model</artifactId>
       <version>${project.version}</version>

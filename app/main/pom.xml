@@ -134,6 +134,15 @@
                   </includes>
                 </filter>
                 <filter>
+                  <!-- Only used to verify $apr1$ password hashes. -->
+                  <artifact>commons-codec:commons-codec</artifact>
+                  <includes>
+                    <include>org/apache/commons/codec/digest/B64.class</include>
+                    <include>org/apache/commons/codec/digest/DigestUtils.class</include>
+                    <include>org/apache/commons/codec/digest/Md5Crypt.class</include>
+                  </includes>
+                </filter>
+                <filter>
                   <!-- The console needs three scripts. -->
                   <artifact>org.webjars.npm:preact</artifact>
                   <includes>

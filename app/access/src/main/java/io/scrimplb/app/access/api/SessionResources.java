@@ -11,7 +11,7 @@ import io.scrimplb.app.core.admin.AdminRequest;
 import io.scrimplb.app.core.admin.Caller;
 import io.scrimplb.app.core.admin.Reply;
 import io.scrimplb.app.core.admin.Resource;
-import io.scrimplb.app.core.config.Bcrypt;
+import io.scrimplb.app.core.config.PasswordHashes;
 import io.scrimplb.app.core.peers.Replication;
 import io.scrimplb.app.core.store.credentials.AccessControl;
 import io.scrimplb.app.core.store.credentials.ConsoleSessions;
@@ -358,8 +358,9 @@ public final class SessionResources {
     private CompletableFuture<Reply> hash(AdminRequest request) throws IOException {
         byte[] password =
                 json.readTree(request.text()).path("password").asText("").getBytes(StandardCharsets.UTF_8);
-        if (password.length == 0 || password.length > Bcrypt.MAX_PASSWORD_BYTES) {
-            return now(Reply.text(422, "the password must be 1 to " + Bcrypt.MAX_PASSWORD_BYTES + " bytes long"));
+        if (password.length == 0 || password.length > PasswordHashes.MAX_PASSWORD_BYTES) {
+            return now(
+                    Reply.text(422, "the password must be 1 to " + PasswordHashes.MAX_PASSWORD_BYTES + " bytes long"));
         }
         return passwords
                 .get()

@@ -1,6 +1,6 @@
 package io.scrimplb.app.access.auth;
 
-import io.scrimplb.app.core.config.Bcrypt;
+import io.scrimplb.app.core.config.PasswordHashes;
 import io.scrimplb.app.model.application.AuthGuardSpec;
 import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.model.application.LoginConfig;
@@ -110,7 +110,7 @@ public final class AuthFilters implements AutoCloseable {
 
     private PasswordChecks checks() {
         if (passwords == null) {
-            passwords = new PasswordChecks(context, System::nanoTime, Bcrypt::matches);
+            passwords = new PasswordChecks(context, System::nanoTime, PasswordHashes::matches);
         }
         return passwords;
     }

@@ -1,6 +1,6 @@
 package io.scrimplb.app.access.auth;
 
-import io.scrimplb.app.core.config.Bcrypt;
+import io.scrimplb.app.core.config.PasswordHashes;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Base64;
@@ -32,7 +32,8 @@ final class BasicCredentials {
     /** Creates credentials from the fields of a login form. */
     static BasicCredentials of(String user, String password) {
         byte[] bytes = password.getBytes(StandardCharsets.UTF_8);
-        return new BasicCredentials(user, Arrays.copyOf(bytes, Math.min(bytes.length, Bcrypt.MAX_PASSWORD_BYTES)));
+        return new BasicCredentials(
+                user, Arrays.copyOf(bytes, Math.min(bytes.length, PasswordHashes.MAX_CHECKED_BYTES)));
     }
 
     /**
@@ -54,7 +55,7 @@ final class BasicCredentials {
                 return new BasicCredentials(
                         new String(pair, 0, Math.min(colon, MAX_USER_BYTES), StandardCharsets.UTF_8),
                         Arrays.copyOfRange(
-                                pair, colon + 1, Math.min(pair.length, colon + 1 + Bcrypt.MAX_PASSWORD_BYTES)));
+                                pair, colon + 1, Math.min(pair.length, colon + 1 + PasswordHashes.MAX_CHECKED_BYTES)));
             }
         }
         return null;

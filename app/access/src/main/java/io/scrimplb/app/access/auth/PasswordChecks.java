@@ -2,7 +2,7 @@ package io.scrimplb.app.access.auth;
 
 import io.scrimplb.app.access.auth.Passwords.Verdict;
 import io.scrimplb.app.core.certificates.JdkCrypto;
-import io.scrimplb.app.core.config.Bcrypt;
+import io.scrimplb.app.core.config.PasswordHashes;
 import io.scrimplb.app.core.metrics.Metrics.Descriptor;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.model.application.AuthSpec;
@@ -237,7 +237,7 @@ public final class PasswordChecks implements AutoCloseable {
             worker.after(Duration.ofNanos(-creditNanos * SHARE), () -> {
                 long start = earnCredit();
                 newHashes.decrementAndGet();
-                String hash = Bcrypt.hash(password);
+                String hash = PasswordHashes.hash(password);
                 creditNanos -= Math.min(nanoTime.getAsLong() - start, MAX_CHARGE_NANOS);
                 made.complete(Optional.of(hash));
             });

@@ -1,6 +1,6 @@
 package io.scrimplb.app.access.auth;
 
-import io.scrimplb.app.core.config.Bcrypt;
+import io.scrimplb.app.core.config.PasswordHashes;
 import io.scrimplb.app.core.config.RoutingHints;
 import io.scrimplb.app.model.application.AuthSpec;
 import java.net.InetAddress;
@@ -47,7 +47,7 @@ public final class Passwords {
     }
 
     /**
-     * @param password at most {@link Bcrypt#MAX_PASSWORD_BYTES} bytes
+     * @param password at most {@link PasswordHashes#MAX_PASSWORD_BYTES} bytes
      * @return the hash, or empty if too many requests are pending
      */
     public CompletableFuture<Optional<String>> hash(byte[] password) {

@@ -36,7 +36,7 @@ public record ConsoleConfig(
     /**
      * The people who have one console role. A person qualifies by user name, email address or group.
      *
-     * @param users maps each user name to its bcrypt password hash
+     * @param users maps each user name to its password hash
      * @param emails the allowed addresses, in the format used by {@link AuthSpec}
      */
     public record People(boolean operators, Map<String, String> users, List<String> emails, List<String> groups) {}
@@ -62,7 +62,7 @@ public record ConsoleConfig(
         return domain;
     }
 
-    /** Returns the bcrypt hashes of all users, keyed by name. */
+    /** Returns the password hashes of all users, keyed by name. */
     public Map<String, String> hashes() {
         Map<String, String> hashes = new HashMap<>();
         roles.forEach(people -> hashes.putAll(people.users()));

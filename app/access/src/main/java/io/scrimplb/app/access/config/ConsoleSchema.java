@@ -45,7 +45,7 @@ public final class ConsoleSchema implements ConfigSection {
     private static final Key<Map<String, String>> USERS = Key.of(
                     "users",
                     new MapType<>("names and hashes", USER, AuthSchema.HASH),
-                    "User names and their bcrypt password hashes, as printed by 'scrimp hash-password'.")
+                    "User names and their password hashes, as printed by 'scrimp hash-password' or htpasswd.")
             .masked();
 
     private static final Key<List<String>> EMAILS = Key.of(

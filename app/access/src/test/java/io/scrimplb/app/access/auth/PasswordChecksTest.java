@@ -3,7 +3,7 @@ package io.scrimplb.app.access.auth;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.access.auth.Passwords.Verdict;
-import io.scrimplb.app.core.config.Bcrypt;
+import io.scrimplb.app.core.config.PasswordHashes;
 import io.scrimplb.app.core.metrics.Metrics;
 import io.scrimplb.app.core.process.ManualWorker;
 import io.scrimplb.app.model.application.AuthSpec;
@@ -113,7 +113,7 @@ final class PasswordChecksTest {
         guess(1, "x".repeat(20_000));
         worker.runDue();
 
-        assertThat(hashed).containsExactly("x".repeat(Bcrypt.MAX_PASSWORD_BYTES));
+        assertThat(hashed).containsExactly("x".repeat(PasswordHashes.MAX_CHECKED_BYTES));
     }
 
     @Test

@@ -105,6 +105,26 @@ final class PasswordTest {
         assertThat(site.last().values("Remote-User")).containsExactly("zo\u00c3\u00ab");
     }
 
+    /** The hashes are from {@code openssl passwd -apr1}. */
+    @Test
+    void apr1HashesWork() throws IOException {
+        site.operator(
+                "app",
+                "a.test/",
+                "'filters': [{'auth': {'users': {'anna': '%s', 'long': '%s'}}}]"
+                        .formatted("$apr1$a./9Zxyz$2Oos1B9LT7P3P4An./pfd.", "$apr1$s$X7iTSd1Ld6pgq0q6vEHcV0"));
+
+        assertThat(site.get("a.test/", basic("anna", "pässwörd €")).status()).isEqualTo(200);
+        assertThat(site.get("a.test/", basic("long", "x".repeat(255))).status()).isEqualTo(200);
+        for (String wrong : List.of(
+                basic("anna", ""),
+                basic("bob", "pässwörd €"),
+                basic("long", "x".repeat(72)),
+                basic("long", "x".repeat(4000)))) {
+            assertThat(site.get("a.test/", wrong).status()).isEqualTo(401);
+        }
+    }
+
     @Test
     void aPasswordIsHashedOnceUntilItsHashChanges() throws IOException {
         site.operator("app", "a.test/", PROTECTED).operator("other", "b.test/", PROTECTED);
@@ -304,7 +324,10 @@ final class PasswordTest {
             null                                            | auth
             {'users': {}}                                   | auth: 'users' is empty
             {'users': {'anna': 'hunter2'}}                  | create one with 'scrimp hash-password'
-            {'users': {'anna': '$apr1$hunter2'}}            | is not a bcrypt hash
+            {'users': {'anna': '$apr1$hunter2'}}            | is not a complete $apr1$ hash
+            {'users': {'anna': '$1$hunter2'}}               | is not a bcrypt hash
+            {'users': {'anna': '$$apr1$$a$$hunter2'}}       | doubled dollar signs
+            {'users': {'anna': 'anna:$apr1$a$hunter2'}}     | complete htpasswd line
             {'users': {'anna': '$$2b$$04$$hunter2'}}        | doubled dollar signs
             {'users': {'anna': 'COSTLY'}}                   | has a bcrypt cost of 15
             {'users': {'anna': 'HASH'}, 'login': 'sso'}     | has both users and login

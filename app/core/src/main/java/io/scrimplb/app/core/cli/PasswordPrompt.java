@@ -1,6 +1,6 @@
 package io.scrimplb.app.core.cli;
 
-import io.scrimplb.app.core.config.Bcrypt;
+import io.scrimplb.app.core.config.PasswordHashes;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.Arrays;
@@ -19,13 +19,13 @@ public record PasswordPrompt(CommandContext context) {
      */
     public String hash(String prompt) throws IOException {
         byte[] password = password(prompt);
-        if (password.length == 0 || password.length > Bcrypt.MAX_PASSWORD_BYTES) {
+        if (password.length == 0 || password.length > PasswordHashes.MAX_PASSWORD_BYTES) {
             throw new CommandFailure(
                     ExitCode.USAGE,
                     "the password is " + (password.length == 0 ? "empty" : "too long") + "; use 1 to "
-                            + Bcrypt.MAX_PASSWORD_BYTES + " bytes");
+                            + PasswordHashes.MAX_PASSWORD_BYTES + " bytes");
         }
-        return Bcrypt.hash(password);
+        return PasswordHashes.hash(password);
     }
 
     private byte[] password(String prompt) throws IOException {

@@ -43,13 +43,20 @@ public final class AuthSchema {
         throw new BadValueException("is not a user name; use up to 128 characters without a colon");
     });
 
-    /** A bcrypt hash. Error messages never quote the value, because it might be a plain password. */
-    public static final ScalarType<String> HASH = new ScalarType<>("bcrypt hash", text -> {
+    /** A password hash. Error messages never quote the value, because it might be a plain password. */
+    public static final ScalarType<String> HASH = new ScalarType<>("password hash", text -> {
+        if (text.startsWith(PasswordHashes.APR1_PREFIX)) {
+            if (!text.matches("\\$apr1\\$[./A-Za-z0-9]{1,8}\\$[./A-Za-z0-9]{22}")) {
+                throw new BadValueException("is not a complete $apr1$ hash; copy everything after the colon in the"
+                        + " output of htpasswd. In a Compose file, write each $ as $$");
+            }
+            return text;
+        }
         if (!text.matches("\\$2[aby]\\$[0-9]{2}\\$[./A-Za-z0-9]{53}")) {
             throw new BadValueException(
                     text.startsWith("$$")
                             ? "has doubled dollar signs; replace each $$ with $, as in $2b$10$…"
-                            : text.matches("[^:]+:\\$2.*")
+                            : text.matches("[^:]+:\\$(2|apr1).*")
                                     ? "is a complete htpasswd line; keep only the part after the colon"
                                     : "is not a bcrypt hash such as $2b$10$…; create one with 'scrimp"
                                             + " hash-password'. In a shell, put the hash in single quotes");
@@ -74,7 +81,7 @@ public final class AuthSchema {
     static final Key<Map<String, String>> USERS = Key.of(
                     "users",
                     new MapType<>("names and hashes", USER, HASH),
-                    "User names and their bcrypt password hashes, as printed by 'scrimp hash-password'."
+                    "User names and their password hashes, as printed by 'scrimp hash-password' or htpasswd."
                             + " The application receives the user name in Remote-User.")
             .masked();
 

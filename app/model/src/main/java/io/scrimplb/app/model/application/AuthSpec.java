@@ -21,7 +21,7 @@ import java.util.stream.Stream;
  * balancer then replaces it with the filter that performs the authentication. As a safeguard, a placeholder that was
  * not replaced rejects all requests.
  *
- * @param users the bcrypt hashes by user name; empty if a login service is used
+ * @param users the password hashes by user name; empty if a login service is used
  * @param login the name of a {@link LoginConfig}, or an empty string
  * @param emails for OpenID Connect, the allowed email addresses or {@code @domain} patterns, in lower case
  * @param groups for OpenID Connect, the allowed groups
