@@ -28,12 +28,6 @@ final class AmplificationLimit {
     private final Map<InetAddress, Long> credit = new LinkedHashMap<>();
 
     /**
-     * Callbacks that ask the quiche library whether an address has been validated yet. A callback is registered when a
-     * client moves to a new address.
-     */
-    private final Map<InetAddress, Runnable> checks = new HashMap<>();
-
-    /**
      * Marks an address as validated, which lifts its limit. Each call must be balanced by a call to {@link #forget}.
      */
     void prove(InetAddress address) {
@@ -42,26 +36,6 @@ final class AmplificationLimit {
 
     void forget(InetAddress address) {
         proved.computeIfPresent(address, (same, count) -> count == 1 ? null : count - 1);
-    }
-
-    /** Registers the callback that {@link #check} runs for an address, replacing any previous callback. */
-    void watch(InetAddress address, Runnable check) {
-        checks.put(address, check);
-    }
-
-    void unwatch(InetAddress address, Runnable check) {
-        checks.remove(address, check);
-    }
-
-    /**
-     * Checks whether a sender's address has just become validated. Call this after the QUIC library has processed a
-     * datagram from the sender.
-     */
-    void check(InetAddress sender) {
-        Runnable check = checks.get(sender);
-        if (check != null) {
-            check.run();
-        }
     }
 
     void received(InetAddress from, int bytes) {

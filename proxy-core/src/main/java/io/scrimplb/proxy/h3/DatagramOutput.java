@@ -49,6 +49,9 @@ final class DatagramOutput extends ChannelOutboundHandlerAdapter implements Segm
     private boolean flushPlanned;
     private int unflushedBytes;
     private long written;
+    private @Nullable Redirection redirection;
+
+    private record Redirection(InetSocketAddress from, InetSocketAddress to) {}
 
     /** @param dropped called for each write that is dropped */
     DatagramOutput(AmplificationLimit limit, Consumer<DropReason> dropped) {
@@ -65,6 +68,20 @@ final class DatagramOutput extends ChannelOutboundHandlerAdapter implements Segm
                 .setWriteBufferWaterMark(new WriteBufferWaterMark(MAX_UNSENT_BYTES / 2, MAX_UNSENT_BYTES));
     }
 
+    /** Runs an action, and sends the packets that it writes for one address to another. */
+    void redirect(InetSocketAddress from, InetSocketAddress to, Runnable action) {
+        redirection = new Redirection(from, to);
+        try {
+            action.run();
+        } finally {
+            redirection = null;
+        }
+    }
+
+    boolean isRedirecting() {
+        return redirection != null;
+    }
+
     /** Number of writes so far. */
     long written() {
         return written;
@@ -73,6 +90,9 @@ final class DatagramOutput extends ChannelOutboundHandlerAdapter implements Segm
     @Override
     public void write(ChannelHandlerContext ctx, Object message, ChannelPromise promise) {
         DatagramPacket packet = (DatagramPacket) message;
+        if (redirection != null && redirection.from().equals(packet.recipient())) {
+            packet = new DatagramPacket(packet.content(), redirection.to());
+        }
         int size = packet.content().readableBytes();
         // Apply the amplification limit. Handshake packets (long header) are exempt, because quiche already limits
         // them.
@@ -91,7 +111,7 @@ final class DatagramOutput extends ChannelOutboundHandlerAdapter implements Segm
         }
         written++;
         unflushedBytes += size;
-        ChannelFuture sent = ctx.write(message, promise);
+        ChannelFuture sent = ctx.write(packet, promise);
         if (message instanceof SegmentedDatagramPacket) {
             sent.addListener(done -> checkSegments(done.cause()));
         }
@@ -134,7 +154,7 @@ final class DatagramOutput extends ChannelOutboundHandlerAdapter implements Segm
 
     @Override
     public int maxNumSegments() {
-        return segmenting ? MAX_SEGMENTS : 0;
+        return segmenting && !isRedirecting() ? MAX_SEGMENTS : 0;
     }
 
     @Override

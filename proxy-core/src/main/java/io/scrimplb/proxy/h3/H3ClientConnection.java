@@ -231,9 +231,7 @@ final class H3ClientConnection extends SweepableHandler
 
     @Override
     public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
-        if (event instanceof QuicPathEvent.New path) {
-            addresses.seen(path.remote().getAddress());
-        } else if (event instanceof QuicPathEvent.Validated path) {
+        if (event instanceof QuicPathEvent.Validated path) {
             addresses.add(path.remote().getAddress());
         } else if (event instanceof QuicPathEvent.PeerMigrated moved
                 && (++moves >= MAX_MOVES || !moved.remote().getAddress().equals(peer.inet()))) {

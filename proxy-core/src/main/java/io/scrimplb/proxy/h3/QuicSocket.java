@@ -69,13 +69,10 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
     static final int ASSURED_WINDOW_BYTES = 1024 * 1024;
 
     /** Maximum size of outgoing datagrams. It fits the minimum IPv6 MTU, which avoids fragmentation (RFC 9000, 14). */
-    private static final int SENT_DATAGRAM_BYTES = 1_232;
+    static final int SENT_DATAGRAM_BYTES = 1_232;
 
     /** The QUIC idle timeout, which also applies during a request. A client may negotiate a shorter timeout. */
     private static final long SILENCE_SECONDS = 60;
-
-    /** Three times this size covers the data that one acknowledgement releases; see {@link #creditNewPort}. */
-    private static final int NEW_PORT_FILLER_BYTES = 16 * 1024;
 
     private static final int UNIDIRECTIONAL_STREAMS = 8;
     private static final int UNIDIRECTIONAL_WINDOW_BYTES = 8 * 1024;
@@ -97,6 +94,7 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
     private final NativeMemoryGuard guard;
     private final UploadBrake brake;
     private final AmplificationLimit amplification = new AmplificationLimit();
+    private final PathValidations validations;
 
     /**
      * The source address of each unvalidated handshake, by connection ID. A handshake must stay on this address.
@@ -116,7 +114,6 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
     // State of the datagram that the codec is currently reading.
     private @Nullable DatagramPacket reading;
     private boolean withoutToken;
-    private boolean validatingPort;
 
     QuicSocket(Http3Port port, H2Resources resources, DatagramSockets.Socket socket) {
         this.port = port;
@@ -126,6 +123,7 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
         this.guard = new NativeMemoryGuard(NativeMemoryGuard::residentBytes, port.memoryCeiling());
         this.brake = new UploadBrake(this::backloggedSenders, System.nanoTime());
         this.output = new DatagramOutput(amplification, this::drop);
+        this.validations = new PathValidations(output, this::passed);
     }
 
     @Override
@@ -232,6 +230,9 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
             drop(DropReason.LIMIT);
             return;
         }
+        if (validations.holdsBack(ctx, packet)) {
+            return;
+        }
         if (ids == null) {
             ids = new ConnectionIds(port.tag(), socket.index(), port.key(), this::wantsToken);
             ctx.pipeline().addLast(output, codec(ids));
@@ -243,10 +244,8 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
         long written = output.written();
         reading = packet;
         withoutToken = false;
-        validatingPort = false;
-        int start = datagram.readerIndex();
         try {
-            ctx.fireChannelRead(packet.retain());
+            validations.passToCodec(ctx, packet);
         } finally {
             reading = null;
         }
@@ -255,10 +254,6 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
         if (datagram.readableBytes() == size && output.written() == written) {
             drop(initial ? DropReason.MALFORMED : DropReason.NO_CONNECTION);
         } else {
-            amplification.check(packet.sender().getAddress());
-            if (validatingPort && !ofHandshake) {
-                creditNewPort(ctx, packet, start);
-            }
             guard.received(size, this::connections);
             handshakeBytes += ofHandshake && datagram.readableBytes() < size ? size : 0;
             if (handshakeBytes >= NativeMemoryGuard.INTERVAL_BYTES) {
@@ -266,22 +261,6 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
                 connections().forEach(H3ClientConnection::limitHandshake);
             }
         }
-    }
-
-    /**
-     * Lets quiche send more to a new port of a validated address. Chromium changes its port when packets are late.
-     *
-     * <p>Until the client answers a challenge, quiche sends only three times what it has received from that port. During
-     * a download, it spends this allowance on tiny packets. If the challenge is then lost or late, nothing is left to
-     * repeat it, and the connection fails. A datagram that cannot be decrypted raises the allowance and has no other
-     * effect.
-     *
-     * @param start the index at which the packet's short header begins
-     */
-    private static void creditNewPort(ChannelHandlerContext ctx, DatagramPacket packet, int start) {
-        ByteBuf filler = ctx.alloc().directBuffer(NEW_PORT_FILLER_BYTES);
-        filler.writeBytes(packet.content(), start, 1 + ConnectionIds.LENGTH).writeZero(filler.writableBytes());
-        ctx.fireChannelRead(packet.replace(filler));
     }
 
     private Set<SocketAddress> backloggedSenders() {
@@ -388,7 +367,8 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
         }
         ClientAddresses.store(connection, new ProxyHeader(first.sender(), first.recipient(), false));
         if (hasRoom(loop) && port.admission().enter(connection, loop) && port.retain()) {
-            var addresses = new ProvedAddresses(amplification, connection, () -> validatingPort = true);
+            var addresses = new ProvedAddresses(amplification, connection);
+            connection.pipeline().addLast(validations.observer(connection, addresses));
             connection.pipeline().addLast(new H3ClientConnection(port, resources, connection, addresses, proved));
         } else {
             proved.run();

@@ -3,7 +3,6 @@ package io.scrimplb.proxy.behaviour;
 import static io.scrimplb.testing.Patience.NEVER;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
 import io.netty.buffer.ByteBufAllocator;
@@ -153,12 +152,6 @@ final class QuicAbuseTest {
         path.route(number -> moved);
         release.complete(null);
 
-        // quiche gives a new address up if a retransmission timer expires while it validates it, as after a pause of
-        // the client.
-        Throwable failure = catchThrowable(download::body);
-        Assumptions.assumeFalse(
-                failure != null && client.wasClosedForViolation() && counters().dropped(DropReason.REFUSED) == 0,
-                "the client paused while quiche validated its new address");
         assertThat(BodyBytes.digest(download.body())).isEqualTo(BodyBytes.digest(1, LARGE));
     }
 

@@ -471,12 +471,11 @@ final class QuicTest {
             DatagramSocket moved = path.sender("127.0.0.1", true);
             path.route(number -> moved);
             long before = counters().bytesIn();
-            // Large enough for quiche to repeat its challenge if the client pauses.
-            lasting.send(new byte[1_000]);
+            lasting.send(new byte[1]);
             await().until(() -> counters().bytesIn() > before);
         }
 
-        assertThat(lasting.end().text()).isEqualTo(BodyBytes.digest(new byte[12_000]));
+        assertThat(lasting.end().text()).isEqualTo(BodyBytes.digest(new byte[12]));
         assertThat(client.goAways()).as("before quiche runs out of paths").isNotEmpty();
     }
 
@@ -496,6 +495,75 @@ final class QuicTest {
 
         assertThat(BodyBytes.digest(download.body())).isEqualTo(BodyBytes.digest(1, LARGE));
         assertThat(answers).as("few packets are small").hasValueLessThan(LARGE / 500);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"127.0.0.1", "127.0.0.5"})
+    void dataThatWasSentToThePreviousAddressIsSentAgain(String newHost) throws Exception {
+        proxy.start(spec());
+        DatagramPath path = path();
+        AtomicBoolean deaf = new AtomicBoolean();
+        AtomicInteger lost = new AtomicInteger();
+        DatagramSocket old = path.sender("127.0.0.1", () -> !(deaf.get() && lost.incrementAndGet() > 0));
+        path.route(number -> old);
+        QuicPeer client = client(path.address());
+        client.get(HOST, "/").body();
+        deaf.set(true);
+        QuicPeer.Call download = client.get(HOST, "/large");
+        await().until(() -> lost.get() >= 10);
+
+        DatagramSocket moved = path.sender(newHost, true);
+        path.route(number -> moved);
+
+        assertThat(BodyBytes.digest(download.body())).isEqualTo(BodyBytes.digest(1, LARGE));
+    }
+
+    /** What happens to the first datagrams on a new path. */
+    private enum Mishap {
+        LOST_CHALLENGE,
+        LOST_RESPONSE,
+        LATE_CHALLENGE
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "LOST_CHALLENGE,false",
+        "LOST_CHALLENGE,true",
+        "LOST_RESPONSE,false",
+        "LOST_RESPONSE,true",
+        "LATE_CHALLENGE,false",
+        "LATE_CHALLENGE,true"
+    })
+    void aDownloadSurvivesAChangeOfAddress(Mishap mishap, boolean busy) throws Exception {
+        proxy.start(spec());
+        DatagramPath path = path();
+        AtomicBoolean hasMoved = new AtomicBoolean();
+        DatagramSocket old = path.sender("127.0.0.1", () -> !hasMoved.get());
+        path.route(number -> old);
+        QuicPeer client = client(path.address());
+        client.get(HOST, "/").body();
+        AtomicInteger answers = new AtomicInteger();
+        DatagramSocket moved = path.sender("127.0.0.5", () -> {
+            boolean challenge = answers.incrementAndGet() == 1;
+            if (challenge && mishap == Mishap.LATE_CHALLENGE) {
+                // The retransmission timer of a new path expires after one second.
+                new CompletableFuture<>()
+                        .completeOnTimeout(true, 1_500, TimeUnit.MILLISECONDS)
+                        .join();
+            }
+            return !challenge || mishap != Mishap.LOST_CHALLENGE;
+        });
+        AtomicBoolean losesResponse = new AtomicBoolean(mishap == Mishap.LOST_RESPONSE);
+        QuicPeer.Call earlier = client.get(HOST, busy ? "/large" : "/");
+        earlier.head();
+
+        hasMoved.set(true);
+        path.route(number -> answers.get() > 0 && losesResponse.getAndSet(false) ? null : moved);
+        QuicPeer.Call download = client.get(HOST, "/large");
+
+        assertThat(BodyBytes.digest(download.body())).isEqualTo(BodyBytes.digest(1, LARGE));
+        assertThat(earlier.body()).isNotEmpty();
+        await("the new address is validated").until(() -> !client.goAways().isEmpty());
     }
 
     @Test

@@ -10,7 +10,6 @@ import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
-import io.netty.channel.ChannelInitializer;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
@@ -28,12 +27,10 @@ import io.netty.handler.codec.http3.Http3Headers;
 import io.netty.handler.codec.http3.Http3HeadersFrame;
 import io.netty.handler.codec.quic.BoringSSLContextOption;
 import io.netty.handler.codec.quic.QuicChannel;
-import io.netty.handler.codec.quic.QuicConnectionCloseEvent;
 import io.netty.handler.codec.quic.QuicSslContext;
 import io.netty.handler.codec.quic.QuicSslContextBuilder;
 import io.netty.handler.codec.quic.QuicStreamChannel;
 import io.netty.handler.codec.quic.QuicStreamType;
-import io.netty.handler.codec.quic.QuicTransportError;
 import io.netty.util.ReferenceCountUtil;
 import io.netty.util.concurrent.Future;
 import java.io.ByteArrayOutputStream;
@@ -54,7 +51,6 @@ public final class QuicPeer implements AutoCloseable {
     private final List<Long> goAways = new CopyOnWriteArrayList<>();
     private final Channel socket;
     private final Future<QuicChannel> connecting;
-    private volatile boolean violation;
 
     /** Begins to connect. */
     public QuicPeer(InetSocketAddress proxy, String host, String... groups) throws InterruptedException {
@@ -85,16 +81,7 @@ public final class QuicPeer implements AutoCloseable {
             }
         };
         connecting = QuicChannel.newBootstrap(socket)
-                .handler(new ChannelInitializer<QuicChannel>() {
-                    @Override
-                    protected void initChannel(QuicChannel connection) {
-                        connection
-                                .pipeline()
-                                .addLast(
-                                        new Closing(),
-                                        new Http3ClientConnectionHandler(control, null, null, null, true));
-                    }
-                })
+                .handler(new Http3ClientConnectionHandler(control, null, null, null, true))
                 .remoteAddress(proxy)
                 .connect();
     }
@@ -106,11 +93,6 @@ public final class QuicPeer implements AutoCloseable {
 
     public QuicChannel connection() throws Exception {
         return connecting.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
-    }
-
-    /** Whether the proxy's QUIC library has closed the connection with PROTOCOL_VIOLATION. */
-    public boolean wasClosedForViolation() {
-        return violation;
     }
 
     /** The IDs of the GOAWAY frames so far. */
@@ -160,17 +142,6 @@ public final class QuicPeer implements AutoCloseable {
         }
         socket.close().awaitUninterruptibly();
         loop.shutdownGracefully(0, 5, TimeUnit.SECONDS).awaitUninterruptibly();
-    }
-
-    private final class Closing extends ChannelInboundHandlerAdapter {
-        @Override
-        public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
-            if (event instanceof QuicConnectionCloseEvent close) {
-                violation =
-                        !close.isApplicationClose() && close.error() == QuicTransportError.PROTOCOL_VIOLATION.code();
-            }
-            ctx.fireUserEventTriggered(event);
-        }
     }
 
     /** A request and its response. */
