@@ -32,6 +32,9 @@ final class AbandonedPaths {
     private static final long FIRST_INTERVAL_MILLIS = 125;
     private static final long LAST_INTERVAL_MILLIS = 32_000;
 
+    /** If this interval has passed without a repetition, the connection need not stay open for lost data. */
+    private static final long SETTLING_INTERVAL_MILLIS = 4_000;
+
     private final QuicChannel connection;
     private final DatagramOutput output;
     private final Runnable elicitReply;
@@ -106,7 +109,17 @@ final class AbandonedPaths {
             ctx.fireChannelRead(new DatagramPacket(copy, packet.recipient(), old));
             ctx.fireChannelReadComplete();
         });
+        // The reply belongs to the old path as well, so its loss would need the same repair.
+        cancel();
+        intervalMillis = FIRST_INTERVAL_MILLIS;
+        timer = connection.eventLoop().schedule(this::check, intervalMillis, TimeUnit.MILLISECONDS);
         return false;
+    }
+
+    /** Returns whether lost data may still be found and sent again. */
+    boolean mayResend() {
+        long currentIntervalMillis = intervalMillis / 2;
+        return !stuck.isEmpty() || currentIntervalMillis <= SETTLING_INTERVAL_MILLIS;
     }
 
     void cancel() {

@@ -129,6 +129,7 @@ final class H3ClientConnection extends SweepableHandler
     private final QuicChannel channel;
     private final ClientPeer peer;
     private final ProvedAddresses addresses;
+    private final PathValidations.Observer paths;
     private final Runnable proved;
     private final QuicProgress progress;
     private final GoAwayTiming timing = new GoAwayTiming();
@@ -165,13 +166,19 @@ final class H3ClientConnection extends SweepableHandler
 
     /** @param proved called when the handshake ends, whether or not it succeeded */
     H3ClientConnection(
-            Http3Port port, H2Resources resources, QuicChannel channel, ProvedAddresses addresses, Runnable proved) {
+            Http3Port port,
+            H2Resources resources,
+            QuicChannel channel,
+            ProvedAddresses addresses,
+            PathValidations.Observer paths,
+            Runnable proved) {
         this.port = port;
         this.resources = resources;
         this.loop = resources.loop();
         this.channel = channel;
         this.peer = ClientPeer.of(channel, new TlsSession("TLSv1.3", QuicContexts.HTTP_3, null));
         this.addresses = addresses;
+        this.paths = paths;
         this.proved = proved;
         this.progress = new QuicProgress(loop.now());
         this.idleSinceNanos = loop.now();
@@ -401,7 +408,7 @@ final class H3ClientConnection extends SweepableHandler
         // packets. Wait no longer than SENDING_NANOS for the client to stop.
         if (streams.isEmpty()
                 && firstRefusedId != ALL_STREAMS
-                && (progress.mayClose(idleSinceNanos, nowNanos)
+                && ((progress.mayClose(idleSinceNanos, nowNanos) && !paths.mayResend())
                         || nowNanos - idleSinceNanos > LingeringClose.SENDING_NANOS)) {
             close(Http3ErrorCode.H3_NO_ERROR);
         }

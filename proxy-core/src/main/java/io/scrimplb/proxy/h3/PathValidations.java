@@ -4,7 +4,6 @@ import io.netty.buffer.AbstractByteBufAllocator;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
-import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.socket.DatagramPacket;
@@ -49,7 +48,10 @@ final class PathValidations {
 
     private static final long FAILED = -1;
 
-    /** How long the first challenge may stay unanswered, and how long datagrams are then held back. The time doubles with each attempt, to allow for slow paths. */
+    /**
+     * How long the first challenge may stay unanswered, and how long datagrams are then held back. The time doubles with
+     * each attempt, to allow for slow paths.
+     */
     private static final long FIRST_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     private static final long MAX_WAIT_NANOS = TimeUnit.SECONDS.toNanos(4);
@@ -90,7 +92,7 @@ final class PathValidations {
     }
 
     /** Returns the handler that follows the paths of a connection, to be added to its pipeline. */
-    ChannelHandler observer(QuicChannel connection, ProvedAddresses addresses) {
+    Observer observer(QuicChannel connection, ProvedAddresses addresses) {
         return new Observer(connection, addresses);
     }
 
@@ -101,8 +103,8 @@ final class PathValidations {
         }
         Source source = Source.of(packet, packet.content().readerIndex());
         Validation validation = pending.get(source);
-        if (validation != null) {
-            return validation.holdsBack(packet.content());
+        if (validation != null && validation.holdsBack(packet.content())) {
+            return true;
         }
         AbandonedPaths abandoned = moved.get(source);
         return abandoned != null && abandoned.holdsBack(ctx, packet);
@@ -127,7 +129,8 @@ final class PathValidations {
         return packet.content().isReadable(HEADER_BYTES) && !QuicSocket.hasLongHeader(packet.content());
     }
 
-    private final class Observer extends ChannelInboundHandlerAdapter {
+    /** Follows the paths of one connection. */
+    final class Observer extends ChannelInboundHandlerAdapter {
         private final QuicChannel connection;
         private final ProvedAddresses addresses;
         private final Map<InetSocketAddress, Validation> paths = new HashMap<>();
@@ -167,9 +170,23 @@ final class PathValidations {
 
         private void movedTo(InetSocketAddress client) {
             current = client;
-            stopWatching();
-            if (reading != null && connection.isOpen()) {
-                watched = Source.of(reading, start);
+            if (reading == null) {
+                stopWatching();
+            } else {
+                watch(Source.of(reading, start));
+            }
+        }
+
+        /** Returns whether data that was sent to a previous address may still have to be sent again. */
+        boolean mayResend() {
+            AbandonedPaths abandoned = watched == null ? null : moved.get(watched);
+            return abandoned != null && abandoned.mayResend();
+        }
+
+        private void watch(Source source) {
+            if (!source.equals(watched) && connection.isOpen()) {
+                stopWatching();
+                watched = source;
                 moved.put(watched, new AbandonedPaths(connection, output, this::elicitReply, this::stopWatching));
             }
         }
@@ -229,7 +246,8 @@ final class PathValidations {
         }
 
         void advance(ChannelHandlerContext ctx, DatagramPacket packet) {
-            long state = state();
+            QuicConnectionPathStats path = path();
+            long state = path == null ? FAILED : path.validationState();
             if (state == FAILED) {
                 // Netty sends when a batch of reads is complete.
                 owner.connection.config().setAllocator(ChallengeAllocator.INSTANCE);
@@ -247,6 +265,11 @@ final class PathValidations {
                     waitNanos = Math.min(2 * waitNanos, MAX_WAIT_NANOS);
                 }
             }
+            if (path != null && path.active() && owner.addresses.contains(client.getAddress())) {
+                // If a challenge is lost, quiche uses the path without ever reporting that the client has moved.
+                owner.current = null;
+                owner.watch(source);
+            }
         }
 
         /**
@@ -259,16 +282,16 @@ final class PathValidations {
             ctx.fireChannelRead(packet.replace(filler));
         }
 
-        private long state() {
+        private @Nullable QuicConnectionPathStats path() {
             QuicConnectionStats stats = owner.connection.collectStats().getNow();
             for (int i = 0; stats != null && i < stats.pathsCount(); i++) {
                 QuicConnectionPathStats path =
                         owner.connection.collectPathStats(i).getNow();
                 if (path != null && path.peerAddress().equals(client)) {
-                    return path.validationState();
+                    return path;
                 }
             }
-            return FAILED;
+            return null;
         }
 
         private void release() {

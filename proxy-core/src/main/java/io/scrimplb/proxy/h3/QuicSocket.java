@@ -368,8 +368,11 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
         ClientAddresses.store(connection, new ProxyHeader(first.sender(), first.recipient(), false));
         if (hasRoom(loop) && port.admission().enter(connection, loop) && port.retain()) {
             var addresses = new ProvedAddresses(amplification, connection);
-            connection.pipeline().addLast(validations.observer(connection, addresses));
-            connection.pipeline().addLast(new H3ClientConnection(port, resources, connection, addresses, proved));
+            PathValidations.Observer paths = validations.observer(connection, addresses);
+            connection.pipeline().addLast(paths);
+            connection
+                    .pipeline()
+                    .addLast(new H3ClientConnection(port, resources, connection, addresses, paths, proved));
         } else {
             proved.run();
             drop(DropReason.LIMIT);

@@ -498,8 +498,8 @@ final class QuicTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"127.0.0.1", "127.0.0.5"})
-    void dataThatWasSentToThePreviousAddressIsSentAgain(String newHost) throws Exception {
+    @CsvSource({"127.0.0.1,0", "127.0.0.5,0", "127.0.0.1,1"})
+    void dataThatWasSentToThePreviousAddressIsSentAgain(String newHost, int lostChallenges) throws Exception {
         proxy.start(spec());
         DatagramPath path = path();
         AtomicBoolean deaf = new AtomicBoolean();
@@ -512,10 +512,37 @@ final class QuicTest {
         QuicPeer.Call download = client.get(HOST, "/large");
         await().until(() -> lost.get() >= 10);
 
-        DatagramSocket moved = path.sender(newHost, true);
+        AtomicInteger answers = new AtomicInteger();
+        DatagramSocket moved = path.sender(newHost, () -> answers.incrementAndGet() > lostChallenges);
         path.route(number -> moved);
 
         assertThat(BodyBytes.digest(download.body())).isEqualTo(BodyBytes.digest(1, LARGE));
+    }
+
+    @Test
+    void aConnectionStaysOpenUntilTheResponsesLostAtThePreviousAddressAreSentAgain() throws Exception {
+        proxy.start(spec());
+        DatagramPath path = path();
+        AtomicBoolean deaf = new AtomicBoolean();
+        DatagramSocket old = path.sender("127.0.0.1", () -> !deaf.get());
+        path.route(number -> old);
+        QuicPeer client = client(path.address());
+        String expected = client.get(HOST, "/").text();
+        deaf.set(true);
+        List<QuicPeer.Call> calls = new ArrayList<>();
+        for (int i = 0; i < 10; i++) {
+            long before = counters().bytesOut();
+            calls.add(client.get(HOST, "/"));
+            await().until(() -> counters().bytesOut() > before);
+        }
+
+        DatagramSocket moved = path.sender("127.0.0.5", true);
+        path.route(number -> moved);
+        calls.add(client.get(HOST, "/"));
+
+        for (QuicPeer.Call call : calls) {
+            assertThat(call.text()).isEqualTo(expected);
+        }
     }
 
     /** What happens to the first datagrams on a new path. */

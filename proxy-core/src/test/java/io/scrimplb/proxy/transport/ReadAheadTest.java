@@ -106,6 +106,16 @@ final class ReadAheadTest {
     }
 
     @Test
+    void oneClientLeavesAFifthOfTheLoansToOthers() {
+        for (int i = 0; i < 50; i++) {
+            fastDownload(1);
+        }
+
+        assertThat(budget.readAheadLender().lentBytes()).isLessThanOrEqualTo(KERNEL_BYTES / 3 * 4 / 5);
+        assertThat(fastDownload(2).borrowedBytes()).isGreaterThan(WindowEstimator.MAX_BYTES / 2);
+    }
+
+    @Test
     void aReusedConnectionIsChargedToItsNewClient() {
         for (int i = 0; i < 30; i++) {
             fastDownload(1);
