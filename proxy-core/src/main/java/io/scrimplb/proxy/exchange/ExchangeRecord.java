@@ -231,7 +231,9 @@ public final class ExchangeRecord {
         RequestCounters requests = counters;
         String application = to == null ? null : to.name();
         boolean slow = to != null && requests != null && requests.isSlow(firstByteNanos < 0 ? total : firstByteNanos);
-        RequestSeverity severity = RequestSeverity.of(status, cause, slow);
+        RequestSeverity severity = to == null
+                ? RequestSeverity.withoutApplication(status, cause)
+                : RequestSeverity.of(status, cause, slow);
         RequestFacts about = facts;
         InetAddress from = address;
         if (about == null || from == null) {
@@ -268,7 +270,7 @@ public final class ExchangeRecord {
     }
 
     private static boolean isChosen(LogFilter by, RequestSeverity severity) {
-        if (severity == RequestSeverity.FAILED) {
+        if (severity == RequestSeverity.FAILED || severity == RequestSeverity.UNROUTED) {
             return by.failures();
         }
         return by.percent() == ALL
@@ -303,8 +305,10 @@ public final class ExchangeRecord {
             table.unrouted()
                     .finished(loop, reply.status(), total, resources.loop().now());
         }
-        AccessLog log =
-                resources.context().accessLog().receiver(null, RequestSeverity.of(reply.status(), cause, false), true);
+        AccessLog log = resources
+                .context()
+                .accessLog()
+                .receiver(null, RequestSeverity.withoutApplication(reply.status(), cause), true);
         if (log == null) {
             return;
         }

@@ -14,7 +14,7 @@ final class MaintenanceFilter implements RequestFilter {
     /** The {@code Retry-After} value used when the maintenance has no end time. */
     private static final int USUAL_RETRY_SECONDS = 300;
 
-    private static final String USUAL_MESSAGE = "the application is under maintenance - please try again later";
+    private static final String USUAL_MESSAGE = "This site is under maintenance.";
 
     private final String message;
     private final long endMillis;

@@ -30,6 +30,19 @@ public record LocalReply(
         @Nullable ByteBuffer body) {
     private static final String CONTENT_TYPE = "Content-Type";
 
+    /** The page that visitors see during maintenance. Its arguments are the escaped message and the request ID. */
+    private static final String MAINTENANCE_PAGE = """
+            <!doctype html><html lang="en"><head><meta charset="utf-8"><title>%1$s</title>
+            <meta name="viewport" content="width=device-width, initial-scale=1">
+            <meta name="color-scheme" content="light dark"><style>
+            body{max-width:40rem;margin:24vh auto 2rem;padding:0 1.5rem;font:1rem/1.5 system-ui,sans-serif;text-align:center}
+            h1{font-size:clamp(1.5rem,4vw,2rem);line-height:1.25;overflow-wrap:anywhere;white-space:pre-line}
+            h1,p{text-wrap:balance}
+            small{display:block;margin-top:3rem;font-size:.75rem;opacity:.65}
+            </style></head><body><h1 dir="auto">%1$s</h1><p>Please try again when the maintenance is over.</p>
+            <small>Request ID: %2$s</small></body></html>
+            """;
+
     public static final LocalReply UNKNOWN_HOST =
             new LocalReply(404, ErrorCause.UNKNOWN_HOST, "no application is configured for this host and path", 0);
     public static final LocalReply BANNED = new LocalReply(403, ErrorCause.BANNED, "your address is banned", 0);
@@ -249,6 +262,9 @@ public record LocalReply(
     }
 
     private String htmlBody(String requestId) {
+        if (cause == ErrorCause.MAINTENANCE) {
+            return MAINTENANCE_PAGE.formatted(escapedForHtml(message), requestId);
+        }
         String title = statusText(status);
         return "<!doctype html><html lang=\"en\"><head><meta charset=\"utf-8\"><title>" + title
                 + "</title></head><body><h1>" + title + "</h1><p>" + escapedForHtml(message) + "</p><p><small>"

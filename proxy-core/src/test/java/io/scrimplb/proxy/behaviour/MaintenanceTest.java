@@ -42,7 +42,9 @@ class MaintenanceTest {
         assertThat(page.head().value("X-Scrimp-Error")).isEqualTo("maintenance");
         assertThat(Long.parseLong(page.head().value("Retry-After")))
                 .isBetween(Duration.between(Instant.now(), end).toSeconds() - 1, 601L);
-        assertThat(page.text()).contains("<p>back at &quot;noon&quot; &lt;b&gt;&amp; better&lt;/b&gt;</p>");
+        assertThat(page.text())
+                .contains("<h1 dir=\"auto\">back at &quot;noon&quot; &lt;b&gt;&amp; better&lt;/b&gt;</h1>")
+                .doesNotContain("<b>", "Service Unavailable");
         assertThat(json.text()).contains("\"message\":\"back at \\\"noon\\\" <b>& better</b>\"");
         assertThat(endpoint.requests()).isZero();
     }

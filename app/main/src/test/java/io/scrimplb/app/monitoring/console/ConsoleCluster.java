@@ -69,6 +69,11 @@ final class ConsoleCluster implements AutoCloseable {
         return admin.toString();
     }
 
+    /** Returns the port on which applications are served. */
+    int port() {
+        return port;
+    }
+
     /** Starts a backend with one application. */
     void join(String application, String version) throws Exception {
         ObjectNode config = member().put("admin-address", "off");

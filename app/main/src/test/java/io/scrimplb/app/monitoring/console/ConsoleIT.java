@@ -1,5 +1,6 @@
 package io.scrimplb.app.monitoring.console;
 
+import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -43,7 +44,7 @@ class ConsoleIT {
 
     @BeforeAll
     static void start() throws Exception {
-        browser = Browser.start();
+        browser = Browser.start(PATIENCE, "--host-resolver-rules=MAP *.test 127.0.0.1");
         cluster = new ConsoleCluster(directory);
         browser.open(cluster.url());
     }
@@ -123,6 +124,100 @@ class ConsoleIT {
 
         cluster.send("DELETE", "config/applications/gone", "");
         browser.awaitText("#headline", "All 2 applications are fine");
+    }
+
+    @Test
+    @Order(5)
+    void onAPhoneProblemsTakeOneLineAboveTheApplicationsUntilTheyAreExpanded() throws Exception {
+        List<String> names = List.of("first-with-a-name-that-is-too-long-for-one-line", "second", "third");
+        for (String name : names) {
+            List<String> addresses = cluster.add(name);
+            cluster.send("PATCH", "config/applications/" + name, """
+                    {"endpoints": {"%s": {"state": "disabled"}, "%s": {"state": "disabled"}}}""".formatted(addresses.get(0), addresses.get(1)));
+        }
+        browser.size(360, 640, true);
+        try {
+            browser.awaitText(".hero", "and 2 more");
+            assertThat(pixels(".hero", "height")).isLessThan(56);
+            assertThat(pixels("#applications", "top") - pixels(".hero", "bottom"))
+                    .isBetween(0L, 20L);
+            assertThat(pixels("#applications tbody tr", "bottom")).isLessThan(640);
+            assertThat(pixels(".hero button", "right")).isLessThan(360);
+            assertThat(browser.barriers()).isEmpty();
+
+            browser.press("and 2 more");
+            browser.awaitText(".hero", "To fix it");
+            assertThat(browser.text(".hero")).contains(names);
+            browser.press("Show less");
+            browser.awaitText(".hero", "and 2 more");
+        } finally {
+            browser.size(1280, 1000, false);
+            for (String name : names) {
+                cluster.send("DELETE", "config/applications/" + name, "");
+            }
+        }
+    }
+
+    @Test
+    void anApplicationHasNoChartsUntilThereIsEnoughTrafficToDraw() throws Exception {
+        cluster.add("quiet");
+        open("quiet");
+        browser.awaitText("#traffic", "No requests in the last 24 hours");
+        browser.awaitText("#usage", "vailability");
+        assertThat(browser.text(".chart")).isEmpty();
+
+        Browser.until("it is served", () -> served("quiet").startsWith("HTTP/1.1 200"));
+        Browser.until("the request is described", () -> refreshed("#traffic").contains("1 request"));
+        assertThat(browser.text(".chart")).isEmpty();
+        browser.press("Show chart");
+        browser.awaitText("#traffic .chart", "Each bar");
+
+        // Days of traffic are simulated by changing the responses of the API.
+        open("quiet");
+        browser.run("""
+                const realFetch = fetch;
+                window.fetch = async (url, options) => {
+                  const response = await realFetch(url, options);
+                  if (!/history|usage/.test(url)) return response;
+                  const data = await response.json();
+                  data.days ? data.days.forEach(day => { day['bytes-out'] = 1000; }) : data.requests.fill(1);
+                  return Response.json(data);
+                };
+                dispatchEvent(new Event('refresh'));""");
+        browser.awaitText("#traffic .chart", "Each bar");
+        browser.awaitText("#usage .chart", "Transfer on each day");
+        assertThat(browser.barriers()).isEmpty();
+    }
+
+    @Test
+    void theMaintenancePageHasTheMessageAsItsHeadlineAndFitsAPhone() throws Exception {
+        String message = "100%s zur\u00fcck " + MARKUP;
+        cluster.add("closed");
+        cluster.send("PATCH", "config/applications/closed", "{\"maintenance\":{\"message\":\"" + message + "\"}}");
+        Browser.until("it is closed", () -> served("closed").contains("X-Scrimp-Error: maintenance"));
+        browser.size(360, 640, true);
+        try {
+            browser.open("http://closed.test:" + cluster.port());
+
+            assertThat(browser.text("h1")).isEqualTo(message);
+            assertThat(browser.run("return document.title")).isEqualTo(message);
+            assertThat(browser.run("return document.documentElement.scrollWidth"))
+                    .isEqualTo(360L);
+            assertThat(browser.barriers()).isEmpty();
+        } finally {
+            browser.size(1280, 1000, false);
+            go("/");
+        }
+    }
+
+    @Test
+    void aMistypedDomainIsListedAmongTheUnroutedRequests() throws Exception {
+        assertThat(cluster.request("blgo", "/")).isEqualTo(404);
+
+        go("/requests?status=unrouted");
+
+        browser.awaitText("#requests", "blgo.test");
+        assertThat(browser.text("#requests tbody")).doesNotContainPattern("\\s200\\s");
     }
 
     @Test
@@ -524,6 +619,18 @@ class ConsoleIT {
         } catch (IOException e) {
             return e.toString();
         }
+    }
+
+    /** Returns a property of an element's bounding rectangle. */
+    private static long pixels(String css, String property) {
+        return (Long) browser.run(
+                "return Math.round(document.querySelector('%s').getBoundingClientRect().%s)".formatted(css, property));
+    }
+
+    /** Asks the page to read its data again, and returns the current text of an element. */
+    private static String refreshed(String css) {
+        browser.run("dispatchEvent(new Event('refresh'))");
+        return browser.text(css);
     }
 
     /** Loads a page anew, and waits for its data. */

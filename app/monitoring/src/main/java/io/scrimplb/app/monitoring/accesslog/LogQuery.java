@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * A query for recent requests.
  *
  * @param application the application name, or empty for all applications
- * @param errors whether to return only failed requests
+ * @param scope which kind of request to return
  * @param limit from 1 to {@link #MAX_LIMIT}
  * @param withinSeconds the maximum time since a request ended, or 0 for no limit. It is relative because the clocks of
  *     load balancers differ
@@ -22,13 +22,20 @@ import org.jspecify.annotations.Nullable;
  */
 public record LogQuery(
         String application,
-        boolean errors,
+        Scope scope,
         int limit,
         int withinSeconds,
         int statusClass,
         String filter,
         boolean clients) {
     public static final int MAX_LIMIT = 1_000;
+
+    /** Selects all requests, or the requests of one severity. */
+    public enum Scope {
+        ALL,
+        FAILED,
+        UNROUTED
+    }
 
     /** @throws IllegalArgumentException if a number is out of range */
     public LogQuery {
@@ -58,7 +65,7 @@ public record LogQuery(
 
     /** Encodes this query for sending to other load balancers. */
     public String encode() {
-        return errors + " " + limit + " " + withinSeconds + " " + statusClass + " "
+        return scope + " " + limit + " " + withinSeconds + " " + statusClass + " "
                 + URLEncoder.encode(filter, StandardCharsets.UTF_8) + " " + clients + " " + application;
     }
 
@@ -67,7 +74,7 @@ public record LogQuery(
         String[] words = text.split(" ", 7);
         return new LogQuery(
                 words[6],
-                Boolean.parseBoolean(words[0]),
+                Scope.valueOf(words[0]),
                 Integer.parseInt(words[1]),
                 Integer.parseInt(words[2]),
                 Integer.parseInt(words[3]),

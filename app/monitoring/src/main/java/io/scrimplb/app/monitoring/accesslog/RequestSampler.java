@@ -4,6 +4,8 @@ import io.scrimplb.app.core.config.RoutingHints;
 import io.scrimplb.proxy.telemetry.AccessLog;
 import io.scrimplb.proxy.telemetry.AccessRecord;
 import io.scrimplb.proxy.telemetry.RequestSeverity;
+import io.scrimplb.proxy.transport.ClientAddresses;
+import java.net.InetAddress;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -23,7 +25,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Keeps each application's most recent failed, slow and ordinary requests in ring buffers. Event loops write to them
  * without locking. Sampling is rate-limited per application, so that a busy application uses little CPU and cannot
- * displace the requests of a quiet application. Thread-safe.
+ * displace the requests of a quiet application. Unrouted requests have a separate buffer, so that scanners displace
+ * nothing else. Thread-safe.
  */
 public final class RequestSampler {
     /** The number of failed requests kept per application. The same number of slow requests is kept too. */
@@ -47,10 +50,16 @@ public final class RequestSampler {
      */
     static final int MAX_ORDINARY_RINGS = 32;
 
+    /** Number of unrouted requests kept in total. */
+    static final int KEPT_UNROUTED = 256;
+
+    /** Number of unrouted requests kept per client, so that a scanner cannot displace a visitor's mistyped domain. */
+    static final int KEPT_UNROUTED_PER_CLIENT = 8;
+
     /** The placeholder application name for requests that matched no route. */
     private static final String NO_APPLICATION = "";
 
-    /** Stores one category of requests (failed, slow or ordinary), in one ring buffer per application. */
+    /** Stores one category of requests (failed, slow, ordinary or unrouted), in one ring buffer per application. */
     private final class Kind {
         private final RequestSeverity severity;
         private final int capacity;
@@ -121,9 +130,33 @@ public final class RequestSampler {
         void keep(AccessRecord accessRecord, boolean chosen) {
             var place =
                     new SampledRequest.Place(serials.incrementAndGet(), nanoTime.getAsLong(), omitted.sumThenReset());
-            kept.set(
-                    Math.floorMod(next.getAndIncrement(), kind.capacity),
-                    SampledRequest.of(accessRecord, kind.severity, chosen, place));
+            int slot = kind.severity == RequestSeverity.UNROUTED
+                    ? slotWithinShare(accessRecord.clientAddress())
+                    : nextSlot();
+            kept.set(slot, SampledRequest.of(accessRecord, kind.severity, chosen, place));
+        }
+
+        private int nextSlot() {
+            return Math.floorMod(next.getAndIncrement(), kind.capacity);
+        }
+
+        /** Returns the slot of the client's oldest request if the client has used its share, otherwise the next slot. */
+        private int slotWithinShare(InetAddress client) {
+            long key = ClientAddresses.clientKey(client);
+            int used = 0;
+            int oldestSlot = 0;
+            long oldestSerial = Long.MAX_VALUE;
+            for (int slot = 0; slot < kind.capacity; slot++) {
+                SampledRequest request = kept.get(slot);
+                if (request != null && request.client() != null && ClientAddresses.clientKey(request.client()) == key) {
+                    used++;
+                    if (request.place().serial() < oldestSerial) {
+                        oldestSerial = request.place().serial();
+                        oldestSlot = slot;
+                    }
+                }
+            }
+            return used < KEPT_UNROUTED_PER_CLIENT ? nextSlot() : oldestSlot;
         }
     }
 
@@ -144,6 +177,7 @@ public final class RequestSampler {
     private final Kind failed;
     private final Kind slow;
     private final Kind ordinary;
+    private final Kind unrouted;
 
     public RequestSampler() {
         this(System::nanoTime);
@@ -154,6 +188,8 @@ public final class RequestSampler {
         this.failed = new Kind(RequestSeverity.FAILED, KEPT, MAX_TROUBLE_RINGS, 20, KEPT);
         this.slow = new Kind(RequestSeverity.SLOW, KEPT, MAX_TROUBLE_RINGS, 20, KEPT);
         this.ordinary = new Kind(RequestSeverity.NONE, KEPT_ORDINARY, MAX_ORDINARY_RINGS, 50, KEPT_ORDINARY / 2);
+        // All clients share this sampling rate, so it is higher than the rate of a typical scanner.
+        this.unrouted = new Kind(RequestSeverity.UNROUTED, KEPT_UNROUTED, 0, 1_000, 1_000);
     }
 
     /**
@@ -162,6 +198,9 @@ public final class RequestSampler {
      */
     @Nullable
     AccessLog receiver(@Nullable String application, RequestSeverity severity, boolean chosen) {
+        if (severity == RequestSeverity.UNROUTED) {
+            return chosen && unrouted.shared.acceptsSample() ? unrouted.shared.logged : null;
+        }
         // Failed and slow requests are always worth sampling. Skip other requests if the log-requests setting excludes
         // them, or if they go to the web console, which polls constantly.
         if (severity == RequestSeverity.NONE && (!chosen || RoutingHints.CONSOLE_UPSTREAM.equals(application))) {
@@ -203,7 +242,12 @@ public final class RequestSampler {
     public List<SampledRequest> log(LogQuery query) {
         long now = nanoTime.getAsLong();
         long within = TimeUnit.SECONDS.toNanos(query.withinSeconds());
-        return of(query.application(), query.errors() ? List.of(failed) : List.of(failed, slow, ordinary))
+        List<Kind> kinds = switch (query.scope()) {
+            case ALL -> List.of(failed, slow, ordinary, unrouted);
+            case FAILED -> List.of(failed);
+            case UNROUTED -> List.of(unrouted);
+        };
+        return of(query.application(), kinds)
                 .filter(request -> request.client() != null)
                 .filter(request -> within == 0 || now - request.place().endNanos() <= within)
                 .sorted(Comparator.comparingLong(request -> -request.place().serial()))

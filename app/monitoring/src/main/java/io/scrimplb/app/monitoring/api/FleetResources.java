@@ -116,9 +116,14 @@ public final class FleetResources {
         if (!status.matches("([1-5]xx)?")) {
             throw new RequestRefusedException(400, "status must be 2xx, 3xx, 4xx or 5xx");
         }
+        boolean errors = Readings.text(request, "errors").equals("true");
+        boolean unrouted = Readings.text(request, "unrouted").equals("true");
+        if (errors && unrouted) {
+            throw new RequestRefusedException(400, "'errors' and 'unrouted' cannot be combined");
+        }
         LogQuery query = new LogQuery(
                 Readings.text(request, "application"),
-                request.parameter("errors").filter("true"::equals).isPresent(),
+                errors ? LogQuery.Scope.FAILED : unrouted ? LogQuery.Scope.UNROUTED : LogQuery.Scope.ALL,
                 Readings.number(request, "limit", USUAL_REQUESTS, 1, LogQuery.MAX_LIMIT),
                 Readings.number(request, "within", 0, 0, Integer.MAX_VALUE),
                 status.isEmpty() ? 0 : status.charAt(0) - '0',

@@ -7,6 +7,7 @@ import io.scrimplb.app.core.cli.ConfigFlags;
 import io.scrimplb.app.core.cli.ExitCode;
 import io.scrimplb.app.core.cli.FigureText;
 import io.scrimplb.app.core.cli.ProcessApi;
+import io.scrimplb.app.core.config.ConfigException;
 import io.scrimplb.app.monitoring.accesslog.LogQuery;
 import io.scrimplb.app.monitoring.report.RequestEntry;
 import io.scrimplb.seed.io.JsonBinding;
@@ -26,6 +27,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.ParameterException;
 
 /**
  * Implements {@code scrimp logs}. Follow mode uses polling, so it continues across a restart or replacement of the load
@@ -56,6 +58,7 @@ public final class LogsCommand {
     private final Supplier<Optional<String>> application;
     private final BooleanSupplier follow;
     private final BooleanSupplier errors;
+    private final BooleanSupplier unrouted;
     private final BooleanSupplier json;
 
     private final Set<String> seen = new LinkedHashSet<>();
@@ -77,6 +80,10 @@ public final class LogsCommand {
         this.follow = CommandSpecs.flag(spec, "Keeps printing new requests until you press Ctrl-C", "-f", "--follow");
         this.errors = CommandSpecs.flag(
                 spec, "Shows only requests that got a status of 500 or more, or no complete response", "--errors");
+        this.unrouted = CommandSpecs.flag(
+                spec,
+                "Shows only requests for unknown hosts or paths, and malformed requests. --errors leaves these out, because most come from scanners",
+                "--unrouted");
         this.json = CommandSpecs.flag(spec, "Prints one JSON object for each request", "--json");
         Supplier<Optional<Integer>> lines = CommandSpecs.option(
                 spec,
@@ -85,8 +92,7 @@ public final class LogsCommand {
                 LogsCommand::lines,
                 "-n",
                 "--lines");
-        CommandSpecs.runs(
-                spec, () -> show(context.loadBalancer(flags), lines.get().orElse(DEFAULT_LINES)));
+        CommandSpecs.runs(spec, () -> show(flags, lines.get().orElse(DEFAULT_LINES)));
     }
 
     private static int lines(String text) {
@@ -100,7 +106,13 @@ public final class LogsCommand {
         return spec;
     }
 
-    private int show(ProcessApi process, int wanted) throws InterruptedException {
+    private int show(ConfigFlags flags, int wanted) throws ConfigException, InterruptedException {
+        if (unrouted.getAsBoolean()
+                && (errors.getAsBoolean() || application.get().isPresent())) {
+            throw new ParameterException(
+                    spec.commandLine(), "--unrouted cannot be used with --errors or with an application");
+        }
+        ProcessApi process = context.loadBalancer(flags);
         application.get().ifPresent(process::application);
         long answered = System.nanoTime();
         List<RequestEntry> past = fresh(process, 0);
@@ -109,7 +121,11 @@ public final class LogsCommand {
             context.hint(
                     errors.getAsBoolean()
                             ? "No request has failed."
-                            : "No requests yet. Use -f to wait for new requests.");
+                            : (unrouted.getAsBoolean() ? "No unrouted requests" : "No requests")
+                                    + " yet. Use -f to wait for new requests.");
+        }
+        if (errors.getAsBoolean()) {
+            context.hint("Requests for unknown hosts are not shown. To see them, run 'scrimp logs --unrouted'.");
         }
         // Keep polling until writing to stdout fails, which happens when the output is piped to a program that has
         // exited.
@@ -130,7 +146,8 @@ public final class LogsCommand {
     private List<RequestEntry> fresh(ProcessApi process, long withinSeconds) {
         Log answer = process.get(
                 LOG + "?limit=" + LogQuery.MAX_LIMIT + "&within=" + withinSeconds + "&errors=" + errors.getAsBoolean()
-                        + "&application=" + ProcessApi.encoded(application.get().orElse("")),
+                        + "&unrouted=" + unrouted.getAsBoolean() + "&application="
+                        + ProcessApi.encoded(application.get().orElse("")),
                 Log.class);
         List<String> unanswered = answer.unanswered();
         warn(

@@ -141,7 +141,8 @@ export function ApplicationPage({ route: { parts: [, name] } }) {
       <//>`;
   }
   if (!application) return html`<${Pending} of=${resource} />`;
-  const { total = {} } = application;
+  const { total = {} } = application, listsRequests = isHttp(application) && application['last-request'];
+  const usage = html`<${UsageCard} application=${name} />`;
   return html`
     <div class="columns state">
       <${Summary} application=${application} />
@@ -152,12 +153,13 @@ export function ApplicationPage({ route: { parts: [, name] } }) {
     ${!application.redirect && html`<${Endpoints} application=${application} />`}
     <div class="columns">
       <div>
-        <${TrafficCard} application=${name} />
-        ${isHttp(application) && html`
+        <${TrafficCard} application=${name} unit=${unitOf(application)} />
+        ${listsRequests && html`
           <${Card} id="requests" title="Last requests" tools=${html`<a href=${withQuery('#/requests', { application: name })}>All requests</a>`}>
             <${RequestList} query=${{ application: name }} most=${8} brief />
           <//>`}
+        ${!listsRequests && usage}
       </div>
-      <div><${Settings} application=${application} /><${UsageCard} application=${name} /><${RecentEvents} application=${name} /></div>
+      <div><${Settings} application=${application} />${listsRequests && usage}<${RecentEvents} application=${name} /></div>
     </div>`;
 }

@@ -1,9 +1,11 @@
 // Bar charts. They show sums in place of rates, because a quiet application has a few requests an hour.
 import { withQuery } from './api.js';
 import { availability, bytes, clock, count, day, duration, exactClock, localTimes, plural, transfer } from './format.js';
-import { Card, Figures, html, pace, Pending, Shared, Switch, useContext, useResource, useState } from './ui.js';
+import { Card, Figures, html, pace, Pending, Shared, SPANS, Switch, useContext, useResource, useState } from './ui.js';
 
 const BARS = 45;
+/** A chart with fewer bars than this looks empty, so its figures are shown as text. */
+const MIN_BARS = 3;
 
 /** The requests of an application over the time span, as a small picture beside their sum. */
 export function Trend({ values }) {
@@ -64,6 +66,8 @@ function intervals(history) {
   return all;
 }
 
+const hasTraffic = interval => interval.requests > 0 || interval.bytes > 0;
+
 function barLength(history) {
   const seconds = Math.ceil(history.requests.length / BARS) * history['step-seconds'];
   return seconds < 120 ? plural(seconds, 'second') : seconds < 7200 ? plural(seconds / 60, 'minute') : plural(seconds / 3600, 'hour');
@@ -72,26 +76,43 @@ function barLength(history) {
 const failed = errors => errors >= 0.5 ? `, ${count(errors)} failed` : '';
 
 const MEASURES = {
-  requests: { name: 'Requests', format: count, least: 2, caption: 'Failed requests are shown in red.', text: one => plural(one.requests, 'request') + failed(one.errors) },
+  requests: { name: 'Requests', format: count, least: 2, caption: 'Failed requests are shown in red.', text: (one, unit) => plural(one.requests, unit) + failed(one.errors) },
   latency: { name: 'Response time', format: duration, least: 0.01, caption: '95 % of requests were at least this fast.', text: one => `95 % within ${duration(one.latency)}` },
   bytes: { name: 'Transfer', format: bytes, least: 1000, caption: 'From and to clients.', text: one => bytes(one.bytes) },
 };
 
-/** @param application its name; without it, all traffic */
-export function TrafficCard({ application }) {
+/**
+ * @param application its name; without it, all traffic
+ * @param unit what the application counts: request, connection or flow
+ */
+export function TrafficCard({ application, unit = 'request' }) {
+  const [wantsChart, setWantsChart] = useState(false);
   const { site, span } = useContext(Shared), [key, setKey] = useState('requests'), measure = MEASURES[key];
-  const history = useResource(withQuery('history', { span, application }), 8 * pace(site));
+  // Text is refreshed sooner than a chart, because it would visibly contradict the totals.
+  const history = useResource(withQuery('history', { span, application }), data => (intervals(data).filter(hasTraffic).length < MIN_BARS ? 2 : 8) * pace(site));
   const tick = span === '30d' ? day : clock, exact = { '15m': exactClock, '30d': time => `${day(time)}, ${clock(time)}` }[span] ?? clock;
-  const bars = history.data && intervals(history.data).map(one => ({
+  if (!history.data) return html`<${Card} id="traffic" title="Traffic"><${Pending} of=${history} /><//>`;
+  const all = intervals(history.data), active = all.filter(hasTraffic);
+  if (!active.length) return html`<${Card} id="traffic" title="Traffic"><p class="dim">No ${unit}s in the last ${SPANS[span]}.</p><//>`;
+  if (active.length < MIN_BARS && !wantsChart) {
+    const period = one => one === all.at(-1) ? `since ${exact(one.from)}` : `between ${exact(one.from)} and ${exact(one.to)}`;
+    return html`
+      <${Card} id="traffic" title="Traffic" tools=${html`<button type="button" class="link" onClick=${() => setWantsChart(true)}>Show chart</button>`}>
+        <div>
+          ${active.map(one => html`<p><strong>${plural(one.requests, unit)}</strong> (${bytes(one.bytes)}) ${period(one)}${failed(one.errors)}.</p>`)}
+          <p class="dim">No other traffic in the last ${SPANS[span]}.</p>
+        </div>
+      <//>`;
+  }
+  const bars = all.map(one => ({
     value: one[key], failed: key === 'requests' ? one.errors : 0, tick: tick(one.from), marked: one.marks.length > 0,
-    text: `${exact(one.from)} to ${exact(one.to)}: ${one[key] == null ? 'nothing known' : measure.text(one)}.`
+    text: `${exact(one.from)} to ${exact(one.to)}: ${one[key] == null ? 'nothing known' : measure.text(one, unit)}.`
       + (one.marks.length > 1 ? ` ${one.marks.length} events.` : one.marks.map(mark => ` ${mark.object}: ${localTimes(mark.message)}`).join('')),
   }));
   const tools = html`<${Switch} name="Measure" value=${key} onChange=${setKey} options=${Object.entries(MEASURES).map(([one, { name }]) => [one, name])} />`;
   return html`
     <${Card} id="traffic" title="Traffic" tools=${tools}>
-      ${bars ? html`<${Chart} ...${measure} bars=${bars} caption="Each bar is ${barLength(history.data)}. ${measure.caption} A dot is an event." />`
-    : html`<${Pending} of=${history} />`}
+      <${Chart} ...${measure} bars=${bars} caption="Each bar is ${barLength(history.data)}. ${measure.caption} A dot is an event." />
     <//>`;
 }
 
@@ -112,14 +133,15 @@ export function UsageCard({ application }) {
   const text = one => `${name(one)}: ${one.requests == null && one.availability == null ? 'nothing known'
     : `${bytes(transfer(one))}, ${plural(one.requests ?? 0, 'request')}${failed(one.errors)}${one.availability == null ? '' : `, ${availability(one.availability)} uptime`}`}.`;
   const worst = known.reduce((a, b) => b.availability < a.availability ? b : a, known[0]);
+  const activeDays = days.filter(one => transfer(one) > 0).length;
   return html`
     <${Card} id="usage" title="30 days">
-      <${Figures} of=${[['Sent', bytes(sum('bytes-out'))], ['Received', bytes(sum('bytes-in'))],
-    ['Sent this month', bytes(sum('bytes-out', month))]]} />
-      <${Chart} bars=${days.map(one => ({ value: transfer(one), tick: name(one), text: text(one) }))} format=${bytes} least=${1000}
-        caption="Transfer on each day (UTC)." />
-      <div class="uptime" aria-hidden="true">${days.map(one => html`<i class=${level(one)} title=${text(one)} />`)}</div>
-      <p class="dim">${!worst ? 'Its availability is not known yet.' : `Availability on each day: ${worst.availability === 1 ? 'it was never down'
+      ${activeDays > 0 && html`<${Figures} of=${[['Sent', bytes(sum('bytes-out'))], ['Received', bytes(sum('bytes-in'))],
+    ['Sent this month', bytes(sum('bytes-out', month))]]} />`}
+      ${activeDays >= MIN_BARS && html`<${Chart} bars=${days.map(one => ({ value: transfer(one), tick: name(one), text: text(one) }))} format=${bytes} least=${1000}
+        caption="Transfer on each day (UTC)." />`}
+      ${known.length >= MIN_BARS && html`<div class="uptime" aria-hidden="true">${days.map(one => html`<i class=${level(one)} title=${text(one)} />`)}</div>`}
+      <p class="dim">${!worst ? 'Its availability is not known yet.' : `Availability since ${name(known[0])}: ${worst.availability === 1 ? 'it was never down'
     : `the lowest uptime was ${availability(worst.availability)}, on ${name(worst)}`}${sum('errors') ? `; ${plural(sum('errors'), 'request')} failed` : ''}.`}</p>
     <//>`;
 }

@@ -6,7 +6,7 @@ import { FlowCard } from './flow.js';
 import { ago, bytes, count, duration, localTimes, moment, plural, transfer } from './format.js';
 import {
   applicationLink, Card, Figures, Filter, html, lines, Mark, named, Page, Pending, setQuery, Shared, SPANS, SpanSwitch, Table, useCanChange,
-  useContext, useResource,
+  useContext, useResource, useState,
 } from './ui.js';
 
 export const PAGE_SIZE = 25; // applications
@@ -91,23 +91,31 @@ export function ProblemsPage() {
     <//>`;
 }
 
+/** Until the reader expands it, a wide screen explains only the worst problem, and a phone shows a single line. */
 function Headline() {
+  const [expanded, setExpanded] = useState(false);
   const { site, lost } = useContext(Shared), { mark, text } = headline(site, lost), { totals } = site;
   const [worst, ...others] = lost ? [] : worstFirst(site).slice(0, SHOWN_PROBLEMS);
   const calm = lost ? 'The last known state is shown below.' : site.unanswered.length ? 'Its traffic and its problems are missing here.'
     : `${plural(totals.machines, 'machine')}, no problem.`;
   return html`
-    <section class="card hero ${mark}" aria-label="State">
+    <section class="card hero ${mark} ${worst ? expanded ? 'expanded' : 'collapsed' : ''}" aria-label="State">
       <div class="named">
         <${Mark} state=${mark} />
         <div>
-          <div role="status"><h1 id="headline">${text}${others.length > 0 && html` <span class="dim">and ${plural(site['problem-count'] - 1, 'more problem')}</span>`}</h1></div>
+          <div class="headline">
+            <div role="status"><h1 id="headline">${text}</h1></div>
+            ${worst && html`
+              <button type="button" class="link expand ${others.length ? '' : 'single'}" aria-expanded=${expanded} onClick=${() => setExpanded(!expanded)}>
+                ${expanded ? 'Show less' : others.length ? `and ${count(site['problem-count'] - 1)} more` : 'Details'}
+              </button>`}
+          </div>
           <div id="cause">${worst ? html`<${Message} of=${worst} />` : calm}</div>
           ${worst && html`<${Help} problem=${worst} />`}
         </div>
       </div>
-      ${others.length > 0 && html`<${Problems} problems=${others} />`}
-      ${!lost && site['problem-count'] > SHOWN_PROBLEMS && html`<a class="more" href="#/problems">All ${count(site['problem-count'])} problems</a>`}
+      ${expanded && others.length > 0 && html`<${Problems} problems=${others} />`}
+      ${expanded && !lost && site['problem-count'] > SHOWN_PROBLEMS && html`<a class="more" href="#/problems">All ${count(site['problem-count'])} problems</a>`}
     </section>`;
 }
 
@@ -202,12 +210,12 @@ export function OverviewPage({ route }) {
   const { totals } = useContext(Shared).site, slowest = totals['p95-seconds'];
   if (!totals.applications) return html`<${Welcome} />`;
   return html`
-    <div class="columns state">
+    <div class="columns state overview">
       <${Headline} />
       <${Totals} of=${totals} more=${[slowest != null && ['Response time', html`<span title="95 % of requests in the last minute were at least this fast">${duration(slowest)}</span>`]]} />
     </div>
     <${Applications} query=${route.query} />
-    <div class="columns">
+    <div class="columns activity">
       <div><${TrafficCard} /><${FlowCard} /></div>
       <${RecentEvents} />
     </div>`;

@@ -86,7 +86,7 @@ export function RequestList({ query, most, brief, paused }) {
   const omitted = log.reduce((sum, one) => sum + (one.omitted ?? 0), 0);
   return html`
     <div ref=${node} onMouseLeave=${() => redraw({})}>
-      <${Table} kind="log" rows=${log} rowKey=${keyOf} none=${query.filter || query.status ? 'No matching recent requests.' : 'No requests yet.'} columns=${[
+      <${Table} kind="log" rows=${log} rowKey=${keyOf} none=${query.filter || query.status || query.unrouted ? 'No matching recent requests.' : 'No requests yet.'} columns=${[
     ['Request', one => html`<button type="button" class="link" onClick=${() => explain(one)}>${one.method} ${target(one)}</button>`],
     ['Status', one => html`<span class=${level(one)}>${one.status || 'none'}${one.error && ` ${one.error}`}</span>`],
     !brief && ['Answered by', one => one.label ?? 'load balancer'],
@@ -110,11 +110,11 @@ export function RequestsPage({ route: { query: { application, filter, status = '
         <div class="tools">
           <${Filter} label="Domain, path or client" value=${filter} />
           <${Switch} name="Status" value=${status} onChange=${chosen => setQuery({ status: chosen })}
-            options=${[['', 'All'], ...['2xx', '3xx', '4xx', '5xx'].map(one => [one, one])]} />
+            options=${[['', 'All'], ...['2xx', '3xx', '4xx', '5xx'].map(one => [one, one]), !application && ['unrouted', 'Unrouted']].filter(Boolean)} />
           ${application && html`<a href="#/requests">All applications</a>`}
           <button type="button" onClick=${() => setPaused(!paused)}>${paused ? 'Resume' : 'Pause'}</button>
         </div>
-        <${RequestList} query=${{ application, filter, status }} most=${40} paused=${paused} />
+        <${RequestList} query=${status === 'unrouted' ? { filter, unrouted: true } : { application, filter, status }} most=${40} paused=${paused} />
       </section>
     <//>`;
 }

@@ -17,15 +17,20 @@ final class Records {
     }
 
     static AccessRecord by(String method, String path, String userAgent) {
-        return full(method, path, userAgent, null);
+        return full(InetAddress.getLoopbackAddress(), method, path, userAgent, null);
     }
 
     /** @param tls version of TLS; null for clear text */
     static AccessRecord full(String path, String userAgent, @Nullable String tls) {
-        return full("GET", path, userAgent, tls);
+        return full(InetAddress.getLoopbackAddress(), "GET", path, userAgent, tls);
     }
 
-    private static AccessRecord full(String method, String path, String userAgent, @Nullable String tls) {
+    static AccessRecord from(InetAddress client, String path) {
+        return full(client, "GET", path, "curl", null);
+    }
+
+    private static AccessRecord full(
+            InetAddress client, String method, String path, String userAgent, @Nullable String tls) {
         return new AccessRecord(
                 START_MILLIS,
                 "blog",
@@ -38,7 +43,7 @@ final class Records {
                 200,
                 120,
                 4567,
-                InetAddress.getLoopbackAddress(),
+                client,
                 new InetSocketAddress("10.0.0.3", 3000),
                 0,
                 1_234_567,

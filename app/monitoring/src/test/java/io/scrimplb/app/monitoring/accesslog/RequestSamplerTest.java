@@ -2,9 +2,12 @@ package io.scrimplb.app.monitoring.accesslog;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.monitoring.accesslog.LogQuery.Scope;
 import io.scrimplb.proxy.telemetry.AccessLog;
 import io.scrimplb.proxy.telemetry.RequestSeverity;
+import java.net.InetAddress;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -73,7 +76,7 @@ final class RequestSamplerTest {
         }
         happens("blog", RequestSeverity.FAILED, "/kept");
         happens("old1", RequestSeverity.SLOW, "/");
-        happens(null, RequestSeverity.FAILED, "/unknown-host");
+        happens(null, RequestSeverity.FAILED, "/no-application");
         requests.retain(Set.of("blog", "shop", "wiki"));
         assertThat(requests.latest("")).hasSize(2);
 
@@ -84,15 +87,15 @@ final class RequestSamplerTest {
         assertThat(requests.latest("")).hasSize(2 + 2 * RequestSampler.KEPT);
     }
 
-    private void logs(String application, RequestSeverity severity, String path) {
+    private void logs(@Nullable String application, RequestSeverity severity, String path) {
         AccessLog receiver = requests.receiver(application, severity, true);
         if (receiver != null) {
             receiver.write(Records.full(path, "curl"));
         }
     }
 
-    private List<String> log(boolean errors, int withinSeconds) {
-        return requests.log(new LogQuery("", errors, LogQuery.MAX_LIMIT, withinSeconds, 0, "", true)).stream()
+    private List<String> log(Scope scope, int withinSeconds) {
+        return requests.log(new LogQuery("", scope, LogQuery.MAX_LIMIT, withinSeconds, 0, "", true)).stream()
                 .map(request -> request.url().replaceAll(".*/", ""))
                 .toList();
     }
@@ -105,9 +108,9 @@ final class RequestSamplerTest {
         nanos.addAndGet(TimeUnit.SECONDS.toNanos(10));
         logs("shop", RequestSeverity.SLOW, "/slow");
 
-        assertThat(log(false, 0)).containsExactly("slow", "failed", "first");
-        assertThat(log(true, 0)).containsExactly("failed");
-        assertThat(log(false, 5)).containsExactly("slow");
+        assertThat(log(Scope.ALL, 0)).containsExactly("slow", "failed", "first");
+        assertThat(log(Scope.FAILED, 0)).containsExactly("failed");
+        assertThat(log(Scope.ALL, 5)).containsExactly("slow");
         assertThat(requests.latest(""))
                 .filteredOn(request -> request.client() == null)
                 .hasSize(1);
@@ -122,10 +125,40 @@ final class RequestSamplerTest {
         nanos.addAndGet(TimeUnit.SECONDS.toNanos(1));
         logs("busy", RequestSeverity.NONE, "/");
 
-        List<SampledRequest> log = requests.log(new LogQuery("", false, LogQuery.MAX_LIMIT, 0, 0, "", true));
+        List<SampledRequest> log = requests.log(new LogQuery("", Scope.ALL, LogQuery.MAX_LIMIT, 0, 0, "", true));
         assertThat(log).hasSizeLessThan(RequestSampler.KEPT_ORDINARY);
         assertThat(log.size() + log.get(0).place().omitted()).isEqualTo(1_002);
-        assertThat(log(false, 0)).endsWith("quiet");
+        assertThat(log(Scope.ALL, 0)).endsWith("quiet");
+    }
+
+    private void logsUnrouted(String client, String path) throws Exception {
+        nanos.addAndGet(TimeUnit.MILLISECONDS.toNanos(1));
+        Objects.requireNonNull(requests.receiver(null, RequestSeverity.UNROUTED, true))
+                .write(Records.from(InetAddress.getByName(client), path));
+    }
+
+    @Test
+    void aScannerKeepsOnlyItsNewestRequestsEvenIfItChangesItsIpv6Address() throws Exception {
+        logsUnrouted("192.0.2.1", "/typo");
+        for (int i = 0; i < 1_000; i++) {
+            logsUnrouted("2001:db8:0:" + i + "::1", "/" + i);
+        }
+
+        assertThat(log(Scope.UNROUTED, 0))
+                .hasSize(RequestSampler.KEPT_UNROUTED_PER_CLIENT + 1)
+                .startsWith("999", "998")
+                .endsWith("typo");
+    }
+
+    @Test
+    void manyScannersFillOnlyTheirOwnBuffer() throws Exception {
+        logs(null, RequestSeverity.FAILED, "/failed");
+        for (int i = 0; i < 1_000; i++) {
+            logsUnrouted("2001:db8:" + i + "::1", "/");
+        }
+
+        assertThat(log(Scope.FAILED, 0)).containsExactly("failed");
+        assertThat(log(Scope.ALL, 0)).hasSize(RequestSampler.KEPT_UNROUTED + 1);
     }
 
     @Test
@@ -134,6 +167,6 @@ final class RequestSamplerTest {
             nanos.addAndGet(TimeUnit.SECONDS.toNanos(1));
             logs("app" + i, RequestSeverity.NONE, "/");
         }
-        assertThat(log(false, 0)).hasSize(RequestSampler.MAX_ORDINARY_RINGS + RequestSampler.KEPT_ORDINARY);
+        assertThat(log(Scope.ALL, 0)).hasSize(RequestSampler.MAX_ORDINARY_RINGS + RequestSampler.KEPT_ORDINARY);
     }
 }

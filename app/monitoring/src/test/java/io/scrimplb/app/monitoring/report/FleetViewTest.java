@@ -231,7 +231,7 @@ final class FleetViewTest {
         fail("lb-b", 3_000);
         fail("lb-c", 2_000);
 
-        JsonNode log = read("lb-a", FleetPart.LOG, new LogQuery("blog", false, 2, 0, 0, "", true).encode())
+        JsonNode log = read("lb-a", FleetPart.LOG, new LogQuery("blog", LogQuery.Scope.ALL, 2, 0, 0, "", true).encode())
                 .path("log");
 
         assertThat(log.findValuesAsText("load-balancer")).containsExactly("lb-b", "lb-c");

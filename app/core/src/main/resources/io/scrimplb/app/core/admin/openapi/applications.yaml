@@ -128,7 +128,11 @@ paths:
           schema: {type: string}
         - name: errors
           in: query
-          description: Only failed requests
+          description: Only failed requests, which do not include unrouted requests
+          schema: {type: boolean}
+        - name: unrouted
+          in: query
+          description: Only requests that named an unknown host or path, or were too malformed to be routed
           schema: {type: boolean}
         - name: limit
           in: query
