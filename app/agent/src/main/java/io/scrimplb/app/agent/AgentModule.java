@@ -3,6 +3,7 @@ package io.scrimplb.app.agent;
 import io.scrimplb.app.agent.announce.HostedApplications;
 import io.scrimplb.app.agent.catalogue.AgentProblem;
 import io.scrimplb.app.agent.cli.ApplicationCommands;
+import io.scrimplb.app.agent.cli.ConfirmCommand;
 import io.scrimplb.app.agent.cli.DefinitionCommands;
 import io.scrimplb.app.agent.cli.DeployCommand;
 import io.scrimplb.app.agent.cli.DrainCommand;
@@ -36,6 +37,7 @@ public final class AgentModule implements FeatureModule {
                 "show",
                 "maintenance",
                 "remove",
+                "confirm",
                 "reload",
                 "deploy",
                 "drain",
@@ -52,6 +54,7 @@ public final class AgentModule implements FeatureModule {
             case "show" -> new DefinitionCommands(context).show();
             case "maintenance" -> new MaintenanceCommand(context).spec();
             case "remove" -> new ApplicationCommands(context).remove();
+            case "confirm" -> new ConfirmCommand(context).spec();
             case "reload" -> new ApplicationCommands(context).reload();
             case "deploy" -> new DeployCommand(context).spec();
             case "drain" -> new DrainCommand(context).spec();

@@ -142,6 +142,47 @@ class ContainersIT {
     }
 
     @Test
+    @Tag(Part.SCENARIOS)
+    void aBackendUsesTraefiksLabelsAfterTheConfirmationAndFollowsASharedMiddleware() throws Exception {
+        ScriptedEngine engine = rig.closing(new ScriptedEngine(directory));
+        engine.listen();
+        endpoint("127.0.0.2");
+        String allow = "traefik.http.middlewares.lan.ipallowlist.sourcerange=";
+        engine.run(container("traefik", "127.0.0.3", port, allow + "127.0.0.0/8"));
+        engine.run(container(
+                "web",
+                "127.0.0.2",
+                port,
+                "traefik.http.routers.web.rule=Host(`a.test`)",
+                "traefik.http.routers.web.middlewares=lan",
+                "scrimp.listen-port=" + listenPort));
+        backend(
+                config -> config.putObject("docker")
+                        .put("socket", "unix:" + engine.socket())
+                        .put("labels", "traefik"),
+                Optional.of(state()));
+
+        Scrimp asked = rig.scrimp("confirm")
+                .environment("STATE_DIRECTORY", state().toString())
+                .run();
+        assertThat(asked.stdout()).as(asked::report).contains("  web: a.test/ (only from 127.0.0.0/8)");
+        assertThat(asked.awaitExit()).isNotZero();
+        rig.scrimp("confirm", "--yes")
+                .environment("STATE_DIRECTORY", state().toString())
+                .run();
+        awaitAnswers("a.test", "/", "127.0.0.2");
+
+        engine.destroy("traefik");
+        Waiting.until(
+                "the site is closed",
+                () -> HttpClientConnection.get(listenPort, "a.test", "/").status() == 503);
+        engine.run(container("traefik", "127.0.0.3", port, allow + "10.0.0.0/8"));
+        Waiting.until(
+                "the new list applies",
+                () -> HttpClientConnection.get(listenPort, "a.test", "/").status() == 403);
+    }
+
+    @Test
     void containersComeAndGoBehindATunnel() throws Exception {
         ScriptedEngine engine = rig.closing(new ScriptedEngine(directory));
         engine.listen();

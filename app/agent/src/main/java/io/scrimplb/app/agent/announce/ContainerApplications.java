@@ -5,7 +5,6 @@ import io.scrimplb.app.agent.containers.ContainerWatcher;
 import io.scrimplb.app.agent.deploy.Service;
 import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.app.model.problem.ValueOrigin;
-import io.scrimplb.membership.TunnelMode;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -19,8 +18,8 @@ final class ContainerApplications implements ApplicationSource {
     private final ContainerWatcher watcher;
     private volatile List<ApplicationDefinition> current = List.of();
 
-    ContainerApplications(DockerConfig config, TunnelMode tunnel) {
-        this.watcher = new ContainerWatcher(config, System.getenv(), tunnel != TunnelMode.OFF);
+    ContainerApplications(ContainerWatcher watcher) {
+        this.watcher = watcher;
     }
 
     @Override

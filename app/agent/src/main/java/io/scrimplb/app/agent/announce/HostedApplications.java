@@ -1,6 +1,8 @@
 package io.scrimplb.app.agent.announce;
 
 import io.scrimplb.app.agent.config.DockerConfig;
+import io.scrimplb.app.agent.containers.ContainerWatcher;
+import io.scrimplb.app.agent.containers.TraefikConfirmation;
 import io.scrimplb.app.agent.deploy.Deploys;
 import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.core.config.ScrimpConfig;
@@ -44,6 +46,7 @@ public final class HostedApplications {
     private final ConfiguredApplications configured;
     private final ApplicationChanges changes;
     private final Deploys deploys;
+    private final Optional<ContainerWatcher> containers;
 
     /**
      * @param admin supplies the bound admin address of this process
@@ -64,6 +67,16 @@ public final class HostedApplications {
         Optional<InetAddress> advertised = config.cluster().advertiseAddress();
         this.role = role;
         this.audience = audience;
+
+        Optional<DockerConfig> docker = loaded.onlyOrchestrator() ? Optional.empty() : DockerConfig.of(config, role);
+        TraefikConfirmation confirmation = files.isEmpty()
+                ? new TraefikConfirmation()
+                : new TraefikConfirmation(
+                        files.get().path(""),
+                        role,
+                        docker.isPresent() && docker.get().readsTraefik());
+        this.containers = docker.map(
+                settings -> new ContainerWatcher(settings, System.getenv(), tunnel != TunnelMode.OFF, confirmation));
 
         this.addresses = new ApplicationAddresses(role, advertised, admin);
         this.tunnels =
@@ -86,9 +99,7 @@ public final class HostedApplications {
         sources.add(applicationFiles);
 
         // Containers come last, so that the other sources win conflicts over names and routes.
-        DockerConfig.of(config, role)
-                .filter(docker -> !loaded.onlyOrchestrator())
-                .ifPresent(docker -> sources.add(new ContainerApplications(docker, tunnel)));
+        containers.ifPresent(watcher -> sources.add(new ContainerApplications(watcher)));
 
         var offered = new OfferedApplications(
                 Stream.concat(Stream.of(configured), sources.stream())
@@ -117,6 +128,10 @@ public final class HostedApplications {
     /** Updates the applications from a reloaded configuration. */
     public void reload(LoadedConfig fresh) {
         configured.reload(fresh);
+    }
+
+    public Optional<ContainerWatcher> containers() {
+        return containers;
     }
 
     public Deploys deploys() {

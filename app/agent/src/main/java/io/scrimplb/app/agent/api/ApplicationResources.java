@@ -16,6 +16,7 @@ public final class ApplicationResources {
         resources.addAll(DrainResources.of(host::drains));
         resources.addAll(LocalApplicationResources.of(host.changes()));
         resources.addAll(DeployResources.of(host.deploys(), host.changes()));
+        resources.addAll(new ConfirmationResources(host.containers()).resources());
         return resources;
     }
 }

@@ -35,7 +35,7 @@ public final class LocalApplicationResources {
     private static final Logger log = LoggerFactory.getLogger(LocalApplicationResources.class);
     private static final Reply UNKNOWN = Reply.text(404, "this process has no application with that name");
 
-    private static final Reply FORBIDDEN = Reply.text(
+    static final Reply FORBIDDEN = Reply.text(
             403,
             "only root and the user that runs this process may change its applications; run the command as one of"
                     + " those users on the same machine. Alternatively, log in with the link from 'scrimp"

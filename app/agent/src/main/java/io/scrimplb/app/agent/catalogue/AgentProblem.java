@@ -121,7 +121,13 @@ public enum AgentProblem implements ProblemCode {
             "docker",
             "A container on {machine} was refused",
             "The container {container} is not served: {reason}.",
-            "Give it equivalent scrimp labels, including scrimp.domains.")),
+            "Replace or remove what is not supported. If you set scrimp.domains, all of the other proxy's settings are"
+                    + " ignored, including those that restrict access.")),
+    CONTAINER_UNCONFIRMED(error(
+            "docker",
+            "A container on {machine} is waiting for confirmation",
+            "The container {container} is not served yet. Its Traefik labels would publish {routes}.",
+            "Check whether Traefik's own configuration protected it, and then run 'scrimp confirm' on that machine.")),
     CONTAINER_CONFLICT(error(
             "docker",
             "A container on {machine} was refused",

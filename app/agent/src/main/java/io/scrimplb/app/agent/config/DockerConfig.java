@@ -3,6 +3,8 @@ package io.scrimplb.app.agent.config;
 import io.scrimplb.app.core.config.ScrimpConfig;
 import io.scrimplb.membership.Role;
 import java.net.SocketAddress;
+import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 
@@ -12,8 +14,18 @@ import java.util.Set;
  * @param socket the engine's Unix socket or unresolved host address; empty to search for the socket
  * @param labels additional label formats to read, such as Traefik's
  * @param trustImages whether to use labels and variables that a container inherits from its image
+ * @param defaultDomain the pattern for the domain of a container that names none
+ * @param entrypoints Traefik's public entry points; empty to assume the conventional names
+ * @param traefikConfirmed whether Traefik's labels are used without {@code scrimp confirm}
  */
-public record DockerConfig(boolean enabled, Optional<SocketAddress> socket, Set<Labels> labels, boolean trustImages) {
+public record DockerConfig(
+        boolean enabled,
+        Optional<SocketAddress> socket,
+        Set<Labels> labels,
+        boolean trustImages,
+        Optional<String> defaultDomain,
+        List<String> entrypoints,
+        boolean traefikConfirmed) {
     /** The programs whose labels can be read. */
     public enum Labels {
         SCRIMP,
@@ -26,6 +38,17 @@ public record DockerConfig(boolean enabled, Optional<SocketAddress> socket, Set<
 
     public DockerConfig {
         labels = Set.copyOf(labels);
+        entrypoints = List.copyOf(entrypoints);
+    }
+
+    public boolean readsTraefik() {
+        return labels.contains(Labels.TRAEFIK);
+    }
+
+    /** Returns the default domain of an application, if a pattern is configured. */
+    public Optional<String> domainOf(String application) {
+        String label = application.toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9]+", "-");
+        return defaultDomain.map(pattern -> pattern.replace("{name}", label));
     }
 
     /** Returns the settings for a role, or empty if container discovery is disabled for that role. */

@@ -56,6 +56,21 @@ public final class DockerSchema implements ConfigSection {
                             "Whether to trust the labels and variables that a container inherits from its image."
                                     + " If true, the author of any image that you run can choose its application name"
                                     + " and domains.")
+                    .defaultsTo("false"),
+            Key.of(
+                    "default-domain",
+                    new ScalarType<>("domain with {name}", DockerSchema::parseDomainPattern),
+                    "Domain of a container that names none and has the label scrimp.enable=true or"
+                            + " traefik.enable=true, such as {name}.example.com. {name} is the application's name."),
+            Key.of(
+                    "entrypoints",
+                    new ListType<>("names", ScalarTypes.NAME),
+                    "Traefik's public entry points. Routers that use only other entry points are not served."
+                            + " Default: web, websecure, web-secure, http and https."),
+            Key.of(
+                            "traefik-confirmed",
+                            ScalarTypes.BOOLEAN,
+                            "Whether to serve containers by Traefik's labels without waiting for 'scrimp confirm'.")
                     .defaultsTo("false"));
 
     private final Place place;
@@ -111,6 +126,14 @@ public final class DockerSchema implements ConfigSection {
     @Override
     public DockerConfig toConfig(Values docker, Values root) {
         return docker.to(DockerConfig.class);
+    }
+
+    private static String parseDomainPattern(String text) throws BadValueException {
+        if (!text.contains("{name}") || text.contains("*")) {
+            throw new BadValueException("must be a pattern such as {name}.example.com, not " + QuotedText.quote(text));
+        }
+        NetworkTypes.DOMAIN.parse(text.replace("{name}", "name"));
+        return text;
     }
 
     /** Parses an address in the format of {@code DOCKER_HOST}. */

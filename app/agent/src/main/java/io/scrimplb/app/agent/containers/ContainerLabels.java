@@ -2,6 +2,7 @@ package io.scrimplb.app.agent.containers;
 
 import io.scrimplb.app.agent.catalogue.AgentProblem;
 import io.scrimplb.app.agent.config.DockerConfig;
+import io.scrimplb.app.agent.containers.TraefikDefinitions.Definition;
 import io.scrimplb.app.agent.containers.engine.Container;
 import io.scrimplb.app.core.config.ApplicationDefaults;
 import io.scrimplb.app.core.config.ApplicationDefinition;
@@ -9,15 +10,19 @@ import io.scrimplb.app.core.config.ApplicationLabels;
 import io.scrimplb.app.core.config.ApplicationSettings;
 import io.scrimplb.app.core.config.ConfigException;
 import io.scrimplb.app.core.config.UnreadableDefinitions;
+import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.problem.SettingProblem;
 import io.scrimplb.app.model.problem.ValueOrigin;
+import io.scrimplb.membership.Application;
+import io.scrimplb.proxy.spec.AllowSpec;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -38,7 +43,8 @@ record ContainerLabels(
         List<Problem> problems,
         List<ApplicationDefinition> closed,
         String service,
-        boolean joins) {
+        boolean joins,
+        Translation.Kind kind) {
     /**
      * An application defined by a container's labels.
      *
@@ -55,9 +61,26 @@ record ContainerLabels(
                             .of("", config.application().options().settings(), refusal -> {})
                             .orElseThrow());
         }
+
+        /** Describes the application's routes and who can use them. */
+        String exposure() {
+            Application application = config.application();
+            List<String> domains = application.domains().isEmpty() ? List.of("*") : application.domains();
+            String routes = domains.stream()
+                    .flatMap(domain -> application.paths().stream().map(domain::concat))
+                    .collect(Collectors.joining(", "));
+            String limits = settings.filters().stream()
+                    .filter(filter -> filter instanceof AllowSpec || filter instanceof AuthSpec)
+                    .map(filter -> filter instanceof AllowSpec allow
+                            ? "only from " + String.join(", ", allow.networks())
+                            : "only after a login")
+                    .collect(Collectors.joining("; "));
+            return routes + " (" + (limits.isEmpty() ? "open to everybody" : limits) + ")";
+        }
     }
 
-    static final ContainerLabels NONE = new ContainerLabels(List.of(), List.of(), List.of(), "", false);
+    static final ContainerLabels NONE =
+            new ContainerLabels(List.of(), List.of(), List.of(), "", false, Translation.Kind.OTHER);
     static final String COMPOSE = "com.docker.compose.";
 
     /** The labels that identify a Compose service. */
@@ -79,7 +102,8 @@ record ContainerLabels(
      */
     private static final Map<String, String> PATIENT = Map.of("queue-size", "1000", "queue-timeout", "30s");
 
-    static ContainerLabels read(Container container, Set<DockerConfig.Labels> kinds) {
+    /** @param shared the Traefik middlewares that other containers define */
+    static ContainerLabels read(Container container, DockerConfig config, Map<String, List<Definition>> shared) {
         Map<String, String> own = new HashMap<>();
         container.labels().forEach((label, value) -> {
             if (label.startsWith(PREFIX)) {
@@ -93,14 +117,20 @@ record ContainerLabels(
                 || "true".equalsIgnoreCase(container.labels().get(COMPOSE + "oneoff"))) {
             return NONE;
         }
+        String name = name(container, own.get(NAME), "");
         Translation traefik =
-                kinds.contains(DockerConfig.Labels.TRAEFIK) ? TraefikLabels.of(container) : Translation.NONE;
-        boolean virtualHost = kinds.contains(DockerConfig.Labels.VIRTUAL_HOST) && traefik.equals(Translation.NONE);
+                config.readsTraefik() ? new TraefikLabels(container).translate(config, name, shared) : Translation.NONE;
+        boolean virtualHost =
+                config.labels().contains(DockerConfig.Labels.VIRTUAL_HOST) && traefik.equals(Translation.NONE);
         Translation foreign =
                 has(own, DOMAINS) ? Translation.NONE : virtualHost ? VirtualHostVariables.of(container) : traefik;
         boolean translated = !foreign.equals(Translation.NONE);
         if (own.isEmpty() && enable == null && !translated) {
             return NONE;
+        }
+        Optional<String> defaultDomain = config.domainOf(name);
+        if (enable != null && !translated && !has(own, ROUTES) && defaultDomain.isPresent()) {
+            own.put("domains", defaultDomain.get());
         }
         String shownName = QuotedText.printable(container.name());
         List<Problem> problems = new ArrayList<>();
@@ -126,6 +156,8 @@ record ContainerLabels(
             } catch (ConfigException bad) {
                 bad.problems().forEach(problem -> problems.add(AgentProblem.CONTAINER_LABEL_INVALID.of(problem)));
             }
+            // Header values could be mistaken for routes.
+            theirs.keySet().stream().filter(key -> key.startsWith("filters.")).forEach(labels::remove);
             closed.add(UnreadableDefinitions.inLabels(labels, fitting(labels.getOrDefault(NAME, ""), MAX_NAME_CHARS)));
         });
         // Unnamed containers with the same routes are merged into one application. The scrimp.name label counts as a
@@ -137,7 +169,8 @@ record ContainerLabels(
                 problems.stream().distinct().limit(MAX_PROBLEMS).toList(),
                 closed,
                 service(container),
-                joins);
+                joins,
+                foreign.kind());
     }
 
     /** Returns true if the container can be ignored: its labels define no application and have no errors. */
@@ -149,14 +182,14 @@ record ContainerLabels(
     ContainerLabels refused(Problem reason) {
         List<Problem> all = new ArrayList<>(problems);
         all.add(reason);
-        return new ContainerLabels(List.of(), all, closed, service, joins);
+        return new ContainerLabels(List.of(), all, closed, service, joins, kind);
     }
 
     /**
      * Returns "project/service" for a Compose container, or else the container's name. Used to distinguish unrelated
      * containers that declare the same application name.
      */
-    private static String service(Container container) {
+    static String service(Container container) {
         return container.labels().containsKey(COMPOSE + "service")
                 ? SERVICE.stream()
                         .map(label -> container.labels().getOrDefault(label, ""))

@@ -4,6 +4,7 @@ import io.scrimplb.app.agent.catalogue.AgentProblem;
 import io.scrimplb.app.agent.config.DockerConfig;
 import io.scrimplb.app.agent.containers.ContainerLabels.Labelled;
 import io.scrimplb.app.agent.containers.ContainerNetworks.Way;
+import io.scrimplb.app.agent.containers.TraefikDefinitions.Definition;
 import io.scrimplb.app.agent.containers.engine.Container;
 import io.scrimplb.app.agent.containers.engine.Container.State;
 import io.scrimplb.app.agent.containers.engine.Image;
@@ -26,6 +27,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -83,7 +85,13 @@ final class ContainerTable {
     private static final class Entry {
         private Container container;
         private Image image;
-        private ContainerLabels labels;
+        private ContainerLabels labels = ContainerLabels.NONE;
+
+        /** The Traefik middlewares of other containers with which the labels were read. */
+        private Map<String, List<Definition>> shared = Map.of();
+
+        /** Describes the routes that are withheld until the operator confirms them. */
+        private List<String> unconfirmed = List.of();
 
         /** When the container entered its current state. */
         private Instant since;
@@ -99,10 +107,9 @@ final class ContainerTable {
         /** The addresses that were tried without success, keyed by container port. */
         private final Map<Integer, List<Way>> tried = new HashMap<>();
 
-        Entry(Container container, Image image, ContainerLabels labels, Instant since) {
+        Entry(Container container, Image image, Instant since) {
             this.image = image;
             this.container = container;
-            this.labels = labels;
             this.since = since;
         }
 
@@ -224,12 +231,15 @@ final class ContainerTable {
         }
     }
 
-    private final Set<DockerConfig.Labels> kinds;
+    private final DockerConfig config;
+    private final TraefikConfirmation confirmation;
+    private final TraefikDefinitions middlewares = new TraefikDefinitions();
     private final Map<String, Entry> entries = new HashMap<>();
     private final Map<String, Known> applications = new TreeMap<>();
 
-    ContainerTable(Set<DockerConfig.Labels> kinds) {
-        this.kinds = kinds;
+    ContainerTable(DockerConfig config, TraefikConfirmation confirmation) {
+        this.config = config;
+        this.confirmation = confirmation;
     }
 
     /**
@@ -252,18 +262,22 @@ final class ContainerTable {
 
     /** Stores the latest state that the engine has reported for a container. */
     void put(Container container, Image image, Instant now) {
-        Entry entry = entries.computeIfAbsent(
-                container.id(), id -> new Entry(container, image, InheritedLabels.read(container, image, kinds), now));
+        boolean isNew = !entries.containsKey(container.id());
+        Entry entry = entries.computeIfAbsent(container.id(), id -> new Entry(container, image, now));
         Container before = entry.container;
         entry.container = container;
         entry.outdated = false;
-        if (!before.name().equals(container.name())
+        if (isNew
+                || !before.name().equals(container.name())
                 || !before.exposed().equals(container.exposed())
                 || !before.exposedUdp().equals(container.exposedUdp())
                 || !before.labels().equals(container.labels())
                 || !entry.image.equals(image)) {
             entry.image = image;
-            entry.labels = InheritedLabels.read(container, image, kinds);
+            readLabels(entry);
+            if (config.readsTraefik() && middlewares.put(InheritedLabels.own(container, image))) {
+                followMiddlewares();
+            }
         }
         boolean sameRun = before.started().equals(container.started());
         if (!sameRun || before.state() != container.state()) {
@@ -294,6 +308,47 @@ final class ContainerTable {
 
     void remove(String id) {
         entries.remove(id);
+        if (middlewares.remove(id)) {
+            followMiddlewares();
+        }
+    }
+
+    private void readLabels(Entry entry) {
+        entry.shared = config.readsTraefik() ? middlewares.usedBy(entry.container) : Map.of();
+        ContainerLabels labels = InheritedLabels.read(entry.container, entry.image, config, entry.shared);
+        boolean allowed =
+                labels.kind() == Translation.Kind.OTHER || config.traefikConfirmed() || confirmation.allows(labels);
+        entry.unconfirmed = allowed
+                ? List.of()
+                : labels.applications().stream().map(Labelled::exposure).toList();
+        entry.labels = entry.unconfirmed.isEmpty()
+                ? labels
+                : labels.refused(AgentProblem.CONTAINER_UNCONFIRMED.of(
+                        QuotedText.printable(entry.container.name()), String.join(" and ", entry.unconfirmed)));
+    }
+
+    private void followMiddlewares() {
+        for (Entry entry : entries.values()) {
+            if (!entry.shared.isEmpty() && !entry.shared.equals(middlewares.usedBy(entry.container))) {
+                readLabels(entry);
+            }
+        }
+    }
+
+    /** Admits the containers that were waiting for the operator's confirmation. */
+    void confirmed() {
+        entries.values().stream().filter(entry -> !entry.unconfirmed.isEmpty()).forEach(this::readLabels);
+    }
+
+    /** Describes the routes that wait for the operator's confirmation, one line for each application. */
+    List<String> unconfirmedRoutes() {
+        Set<String> lines = new TreeSet<>();
+        for (Entry entry : entries.values()) {
+            for (String routes : entry.unconfirmed) {
+                lines.add(QuotedText.printable(entry.labels.service()) + ": " + routes);
+            }
+        }
+        return List.copyOf(lines);
     }
 
     /**

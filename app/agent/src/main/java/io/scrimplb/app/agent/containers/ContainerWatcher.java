@@ -96,10 +96,12 @@ public final class ContainerWatcher implements AutoCloseable {
     private final DockerConfig config;
     private final Map<String, String> environment;
     private final boolean tunnels;
+    private final TraefikConfirmation confirmation;
     private final EngineClient engine = new EngineClient();
     private final Worker worker = Worker.named("containers");
     private final CountDownLatch settled = new CountDownLatch(1);
     private volatile Map<String, List<String>> byApplication = Map.of();
+    private volatile List<String> unconfirmedRoutes = List.of();
 
     // Accessed only on the worker thread.
     private final ContainerTable table;
@@ -138,11 +140,13 @@ public final class ContainerWatcher implements AutoCloseable {
     private Worker.Scheduled polls = Worker.Scheduled.NONE;
 
     /** @param tunnels whether load balancers on other machines can reach this process through tunnels */
-    public ContainerWatcher(DockerConfig config, Map<String, String> environment, boolean tunnels) {
+    public ContainerWatcher(
+            DockerConfig config, Map<String, String> environment, boolean tunnels, TraefikConfirmation confirmation) {
         this.config = config;
         this.environment = environment;
         this.tunnels = tunnels;
-        this.table = new ContainerTable(config.labels());
+        this.confirmation = confirmation;
+        this.table = new ContainerTable(config, confirmation);
     }
 
     /**
@@ -184,6 +188,20 @@ public final class ContainerWatcher implements AutoCloseable {
     public void refresh(List<String> ids) {
         worker.execute(() -> {
             toInspect.addAll(ids);
+            update();
+        });
+    }
+
+    /** Describes the routes that Traefik's labels will publish after {@link #confirm}. */
+    public List<String> unconfirmedRoutes() {
+        return unconfirmedRoutes;
+    }
+
+    /** Allows the use of Traefik's labels from now on. Blocks until the decision is saved. */
+    public void confirm() throws IOException {
+        confirmation.confirm();
+        worker.execute(() -> {
+            table.confirmed();
             update();
         });
     }
@@ -399,6 +417,7 @@ public final class ContainerWatcher implements AutoCloseable {
         undescribed.forEach((id, why) -> problems.add(AgentProblem.CONTAINER_NOT_INSPECTED.of(id, why)));
         problems.addAll(result.problems());
         byApplication = result.containers();
+        unconfirmedRoutes = surveyed ? table.unconfirmedRoutes() : List.of();
         List<?> next = List.of(result.applications(), problems);
         if (!next.equals(published)) {
             published = next;
@@ -439,9 +458,12 @@ public final class ContainerWatcher implements AutoCloseable {
      * cached.
      */
     private CompletableFuture<Image> imageOf(Container container) {
+        boolean definesMiddlewares = config.readsTraefik()
+                && !new TraefikLabels(container).all("middlewares").isEmpty();
         if (config.trustImages()
                 || container.image().isEmpty()
-                || ContainerLabels.read(container, config.labels()).isEmpty()) {
+                || (!definesMiddlewares
+                        && ContainerLabels.read(container, config, Map.of()).isEmpty())) {
             return CompletableFuture.completedFuture(Image.NONE);
         }
         return table.imageOf(container)

@@ -2,13 +2,13 @@ package io.scrimplb.app.agent.containers;
 
 import io.scrimplb.app.agent.catalogue.AgentProblem;
 import io.scrimplb.app.agent.config.DockerConfig;
+import io.scrimplb.app.agent.containers.TraefikDefinitions.Definition;
 import io.scrimplb.app.agent.containers.engine.Container;
 import io.scrimplb.app.agent.containers.engine.Image;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.proxy.spec.FilterSpec;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
@@ -41,9 +41,10 @@ final class InheritedLabels {
 
     private InheritedLabels() {}
 
-    static ContainerLabels read(Container container, Image image, Set<DockerConfig.Labels> kinds) {
+    static ContainerLabels read(
+            Container container, Image image, DockerConfig config, Map<String, List<Definition>> shared) {
         String name = QuotedText.printable(container.name());
-        ContainerLabels all = ContainerLabels.read(container, kinds);
+        ContainerLabels all = ContainerLabels.read(container, config, shared);
         if (image.failure().isPresent() && !all.isEmpty()) {
             // Without inspecting the image, we cannot tell the user's labels from the image's untrusted ones, so refuse
             // the container. If its URLs might be protected, block them so that no other application makes them public.
@@ -52,13 +53,13 @@ final class InheritedLabels {
                     .refused(AgentProblem.IMAGE_NOT_INSPECTED.of(
                             name, image.failure().get()));
         }
-        Container own = keeping(container, image, any -> false);
+        Container own = own(container, image);
         if (own.equals(container)) {
             return all;
         }
-        ContainerLabels read = ContainerLabels.read(own, kinds).isEmpty()
+        ContainerLabels read = ContainerLabels.read(own, config, shared).isEmpty()
                 ? ContainerLabels.NONE
-                : ContainerLabels.read(keeping(container, image, HARMLESS), kinds);
+                : ContainerLabels.read(keeping(container, image, HARMLESS), config, shared);
         if (read.applications().isEmpty()) {
             // If the needed labels were inherited from the image, explain that such labels are ignored. A "missing
             // label" error is confusing when the user can see the label on the container.
@@ -66,10 +67,17 @@ final class InheritedLabels {
                     ? read
                     : read.refused(AgentProblem.IMAGE_LABELS_IGNORED.of(name));
         }
-        ContainerLabels inherited = ContainerLabels.read(keeping(container, image, MAY_PROTECT), kinds);
+        ContainerLabels inherited = ContainerLabels.read(keeping(container, image, MAY_PROTECT), config, shared);
         return inherited.problems().isEmpty() && protection(read).containsAll(protection(inherited))
                 ? read
                 : read.refused(AgentProblem.IMAGE_PROTECTION_IGNORED.of(name));
+    }
+
+    /** Returns a copy of {@code container} with only the labels and variables that are known to be its own. */
+    static Container own(Container container, Image image) {
+        return image.failure().isPresent()
+                ? container.with(Map.of(), Map.of())
+                : keeping(container, image, any -> false);
     }
 
     /**

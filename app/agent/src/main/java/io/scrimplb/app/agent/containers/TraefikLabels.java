@@ -1,7 +1,11 @@
 package io.scrimplb.app.agent.containers;
 
+import io.scrimplb.app.agent.config.DockerConfig;
+import io.scrimplb.app.agent.containers.TraefikDefinitions.Definition;
 import io.scrimplb.app.agent.containers.engine.Container;
+import io.scrimplb.app.model.problem.QuotedText;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -15,6 +19,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -32,7 +37,7 @@ final class TraefikLabels {
      */
     private static final Set<String> PUBLIC_ENTRY_POINTS = Set.of("web", "websecure", "web-secure", "http", "https");
 
-    private static final Set<String> PLAIN_ENTRY_POINTS = Set.of("web", "http");
+    private static final Set<String> TLS_ENTRY_POINTS = Set.of("websecure", "web-secure", "https");
 
     /**
      * Traefik router settings that are ignored rather than rejected, because they do not affect access control.
@@ -50,7 +55,45 @@ final class TraefikLabels {
             "loadbalancer.healthcheck.interval", "health.interval",
             "loadbalancer.healthcheck.timeout", "health.timeout");
 
+    /** For the unsupported keys of routers and services, the Scrimp label that serves the same purpose. */
+    private static final Map<String, String> REPLACEMENTS = Map.of(
+            "rule", "domains, with scrimp.paths or scrimp.filters.0.when",
+            "service", "port",
+            "tls.options", "filters.0.auth.client-ca",
+            "loadbalancer.passhostheader", "filters.0.rewrite.host",
+            "loadbalancer.server.url", "port",
+            "loadbalancer.server.weight", "weight",
+            "loadbalancer.serverstransport", "backend-tls",
+            "loadbalancer.strategy", "balance");
+
+    /** The number of the first translated filter. The container's own {@code scrimp.filters.N} come before it. */
+    private static final int FIRST_FILTER = 9000;
+
+    private record Router(String name, Map<String, String> keys, TraefikRule rule, TraefikMiddlewares middlewares) {
+        /** Returns Traefik's priority, which by default is the length of the rule. */
+        long priority() {
+            String written = keys.getOrDefault("priority", "");
+            return written.matches("-?[1-9][0-9]{0,17}")
+                    ? Long.parseLong(written)
+                    : keys.getOrDefault("rule", "").length();
+        }
+
+        boolean hasProtectionOf(Router other) {
+            return middlewares.protection().containsAll(other.middlewares.protection());
+        }
+
+        /** Returns whether this is the HTTP router of a pair, and {@code other} can safely serve in its place. */
+        boolean yieldsTo(Router other) {
+            return !usesTls(keys)
+                    && usesTls(other.keys)
+                    && other.rule.includes(rule)
+                    && other.hasProtectionOf(this)
+                    && !middlewares.filters().equals(other.middlewares.filters());
+        }
+    }
+
     private final Container container;
+    private final boolean optsIn;
 
     /**
      * The label values. The label {@code traefik.http.KIND.NAME.KEY} is stored under KIND, then NAME, then KEY, all in
@@ -60,62 +103,109 @@ final class TraefikLabels {
 
     private final List<String> refusals = new ArrayList<>();
 
-    private TraefikLabels(Container container) {
+    /** Whether the labels need more than {@link Translation.Kind#BASIC_TRAEFIK}. */
+    private boolean extended;
+
+    TraefikLabels(Container container) {
         this.container = container;
-    }
-
-    static Translation of(Container container) {
         Map<String, String> labels = new TreeMap<>();
-        container.labels().forEach((label, value) -> labels.put(label.toLowerCase(Locale.ROOT), value.strip()));
-        labels.keySet().removeIf(label -> !label.startsWith(PREFIX) || label.startsWith("traefik.docker."));
-        String enable = labels.remove("traefik.enable");
-        boolean off =
-                enable == null ? labels.isEmpty() : !Set.of("true", "t", "1").contains(enable.toLowerCase(Locale.ROOT));
-        return off ? Translation.NONE : new TraefikLabels(container).translate(labels);
-    }
-
-    private Translation translate(Map<String, String> labels) {
-        labels.forEach((label, value) -> {
-            Matcher part = PART.matcher(label);
-            if (part.matches()) {
-                all(part.group(1))
-                        .computeIfAbsent(part.group(2), name -> new TreeMap<>())
-                        .put(part.group(3), value);
-            } else {
-                refusals.add(Translation.refusal(label, value));
+        container.labels().forEach((label, value) -> {
+            String name = label.toLowerCase(Locale.ROOT);
+            String earlier = labels.putIfAbsent(name, value.strip());
+            if (earlier != null && !earlier.equals(value.strip())) {
+                // No label with this name is supported, so whatever depends on the ambiguous label is refused.
+                labels.put(name + " (set twice)", QuotedText.MASK);
             }
         });
-        if (all("routers").isEmpty() && refusals.isEmpty()) {
-            refusals.add("it has no label traefik.http.routers.NAME.rule");
+        labels.keySet().removeIf(label -> !label.startsWith(PREFIX) || label.startsWith("traefik.docker."));
+        String enable = labels.remove("traefik.enable");
+        this.optsIn = enable != null && TraefikOptions.isTrue(enable);
+        if (enable == null || optsIn) {
+            labels.forEach(this::store);
         }
-        // Merge routers that differ only in their domains into one application. HTTP and HTTPS often have separate
-        // routers.
+    }
+
+    private void store(String label, String value) {
+        Matcher part = PART.matcher(label);
+        if (part.matches()) {
+            all(part.group(1))
+                    .computeIfAbsent(part.group(2), name -> new TreeMap<>())
+                    .put(part.group(3), value);
+        } else {
+            refusals.add(Translation.refusal(label, value)
+                    + Translation.replacement(
+                            label.matches("traefik\\.(tcp|udp)\\..*")
+                                    ? "protocol, with scrimp.listen-port"
+                                    : "domains"));
+        }
+    }
+
+    List<String> usedMiddlewares() {
+        return all("routers").values().stream()
+                .flatMap(router -> names(router.getOrDefault("middlewares", "")).stream())
+                .toList();
+    }
+
+    /**
+     * Translates the labels. May be called only once.
+     *
+     * @param application the name for the default domain
+     * @param shared the definitions of middlewares on other containers
+     */
+    Translation translate(DockerConfig config, String application, Map<String, List<Definition>> shared) {
+        Optional<String> defaultRule =
+                config.domainOf(application).filter(domain -> optsIn).map("Host(`%s`)"::formatted);
+        if (all("routers").isEmpty() && refusals.isEmpty()) {
+            // A container that only defines middlewares, as Traefik's own often does, is not an application.
+            if (all("services").isEmpty() && (!optsIn || !all("middlewares").isEmpty())) {
+                return Translation.NONE;
+            }
+            all("routers").put("NAME", new TreeMap<>());
+        }
+        List<Router> routers = new ArrayList<>();
+        all("routers").forEach((name, keys) -> {
+            extended |= !keys.containsKey("rule") || !PUBLIC_ENTRY_POINTS.containsAll(entryPoints(keys));
+            defaultRule.ifPresent(rule -> keys.putIfAbsent("rule", rule));
+            if (!isPrivate(keys, config)) {
+                keys.forEach((key, value) -> check(name, key, value, config));
+                router(name, keys, shared).ifPresent(routers::add);
+            }
+        });
+        List<Router> all = List.copyOf(routers);
+        routers.removeIf(
+                router -> all.stream().anyMatch(other -> router.yieldsTo(other) || redirectsTo(router, other)));
+        routers.forEach(router -> routers.forEach(other -> checkOverlap(router, other)));
+        if (routers.isEmpty() && refusals.isEmpty()) {
+            refusals.add("its routers only redirect to https, or use no entry point that docker.entrypoints lists");
+        }
+        return new Translation(
+                applications(routers), refusals, extended ? Translation.Kind.TRAEFIK : Translation.Kind.BASIC_TRAEFIK);
+    }
+
+    /** Merges routers that differ only in their domains into one application. */
+    private Map<String, Map<String, String>> applications(List<Router> routers) {
         Map<Map<String, String>, Set<String>> domains = new LinkedHashMap<>();
         Map<Map<String, String>, String> names = new HashMap<>();
         Set<TraefikRule> served = new HashSet<>();
-        List<String> routers = new ArrayList<>(all("routers").keySet());
-        // A Traefik site often has a second router with the same rule, whose middleware just redirects to HTTPS. Sort
-        // routers with middlewares last, so that the redirecting router is skipped as a duplicate.
-        routers.sort(Comparator.comparing(name -> keys("routers", name).containsKey("middlewares")));
-        for (String name : routers) {
-            Map<String, String> router = keys("routers", name);
-            router.forEach((key, value) -> check(name, key, value));
-            if (onlyRedirects(router)) {
-                continue;
-            }
-            String written = router.getOrDefault("rule", "");
-            Optional<TraefikRule> rule = TraefikRule.parse(written);
-            if (rule.isEmpty()) {
-                refuse("routers", name, "rule", written);
-            } else if (served.add(rule.get()) || !router.containsKey("middlewares")) {
-                Map<String, String> application = service(name, router);
-                application.put("paths", String.join(",", rule.get().paths()));
-                if (rule.get().domains().isEmpty()) {
+        // A Traefik site often has a second router with the same rule that redirects to HTTPS. Sort such routers last,
+        // so that they are skipped as duplicates.
+        routers.sort(Comparator.comparing(router -> router.middlewares().redirects()));
+        for (Router router : routers) {
+            TraefikRule rule = router.rule();
+            if (served.add(rule) || !router.middlewares().redirects()) {
+                Map<String, String> application = service(router.name(), router.keys());
+                application.put("paths", String.join(",", rule.paths()));
+                if (rule.domains().isEmpty()) {
                     application.put("domains", "[]");
                 }
-                names.putIfAbsent(application, name);
+                int number = FIRST_FILTER;
+                for (Map<String, String> filter : router.middlewares().filters()) {
+                    String prefix = "filters." + number++ + ".";
+                    filter.forEach((key, value) -> application.put(prefix + key, value));
+                }
+                names.putIfAbsent(application, router.name());
                 domains.computeIfAbsent(application, same -> new LinkedHashSet<>())
-                        .addAll(rule.get().domains());
+                        .addAll(rule.domains());
             }
         }
         Map<String, Map<String, String>> applications = new LinkedHashMap<>();
@@ -124,43 +214,118 @@ final class TraefikLabels {
             whole.putIfAbsent("domains", String.join(",", hosts));
             applications.put(names.getOrDefault(application, ""), whole);
         });
-        if (applications.isEmpty() && refusals.isEmpty()) {
-            refusals.add("its routers only redirect to https");
-        }
-        return new Translation(applications, refusals);
+        return applications;
     }
 
     /**
-     * Returns whether a Traefik router only redirects HTTP to HTTPS. Such a router often has a broad rule, so turning
-     * it into a route would send unintended requests to the container.
+     * Returns empty if a router's rule is refused, or if the router only redirects HTTP to HTTPS. Such a router often
+     * has a broad rule, so turning it into a route would send unintended requests to the container.
      */
-    private boolean onlyRedirects(Map<String, String> router) {
-        return names(router.getOrDefault("middlewares", "")).stream().allMatch(this::redirectsToHttps)
-                && PLAIN_ENTRY_POINTS.containsAll(names(router.getOrDefault("entrypoints", "")))
-                && router.keySet().stream().noneMatch(key -> key.startsWith("tls"));
+    private Optional<Router> router(String name, Map<String, String> keys, Map<String, List<Definition>> shared) {
+        var middlewares = new TraefikMiddlewares(refusals::add);
+        String list = keys.get("middlewares");
+        for (String middleware : list == null ? List.<String>of() : names(list)) {
+            List<Definition> found = definitions(middleware, shared.getOrDefault(middleware, List.of()));
+            if (found.size() == 1) {
+                middlewares.add(middleware, found.get(0).options());
+            } else if (found.isEmpty()) {
+                refusals.add(Translation.refusal("traefik.http.routers." + name + ".middlewares", middleware)
+                        + ", because no container defines this middleware in its labels"
+                        + Translation.replacement("filters"));
+            } else {
+                refusals.add(QuotedText.printable(
+                        "the middleware " + middleware + " is defined differently by the containers "
+                                + found.stream()
+                                        .map(Definition::container)
+                                        .sorted()
+                                        .limit(2)
+                                        .collect(Collectors.joining(" and "))
+                                + "; rename or remove one definition"));
+            }
+        }
+        extended |= !middlewares.filters().isEmpty();
+        if (middlewares.redirects() && !usesTls(keys) && keys.containsKey("entrypoints")) {
+            return Optional.empty();
+        }
+        String written = keys.get("rule");
+        Optional<TraefikRule> rule = Optional.ofNullable(written).flatMap(TraefikRule::parse);
+        if (written == null) {
+            refusals.add("it has no label traefik.http.routers." + QuotedText.printable(name)
+                    + ".rule; add one, or set docker.default-domain and the label traefik.enable=true");
+        } else if (rule.isEmpty()) {
+            refuse("routers", name, "rule", written);
+        }
+        return rule.map(parsed -> new Router(name, keys, parsed, middlewares));
     }
 
-    private void check(String router, String key, String value) {
+    /** Returns the distinct definitions of a middleware. Redirects are not compared, since they add no filter. */
+    private List<Definition> definitions(String middleware, List<Definition> shared) {
+        Map<String, String> own = keys("middlewares", middleware);
+        if (own.isEmpty()) {
+            extended = true;
+            return shared;
+        }
+        return Stream.concat(
+                        Stream.of(new Definition(container.name(), own)),
+                        shared.stream()
+                                .filter(other ->
+                                        !other.options().equals(own) && !own.containsKey("redirectscheme.scheme")))
+                .toList();
+    }
+
+    /**
+     * Returns whether a router without entry points is meant only to redirect to {@code other}. Serving it would bypass
+     * the other router's protection.
+     */
+    private static boolean redirectsTo(Router router, Router other) {
+        return router.middlewares().redirects()
+                && !usesTls(router.keys())
+                && usesTls(other.keys())
+                && !router.hasProtectionOf(other);
+    }
+
+    /** Refuses a pair of routers if a request could pass other filters here than in Traefik. */
+    private void checkOverlap(Router router, Router other) {
+        boolean ambiguous = router.rule().sharesRouteWith(other.rule())
+                && !router.middlewares().filters().equals(other.middlewares().filters());
+        boolean bypasses = !router.hasProtectionOf(other)
+                && router.rule().takesRequestsFrom(other.rule())
+                && (other.priority() >= router.priority() || (usesTls(other.keys()) && !usesTls(router.keys())));
+        if (ambiguous || bypasses) {
+            refusals.add("the routers "
+                    + QuotedText.printable(
+                            Stream.of(router, other).map(Router::name).sorted().collect(Collectors.joining(" and ")))
+                    + " match the same requests but have different middlewares"
+                    + Translation.replacement("filters.0.when"));
+        }
+    }
+
+    private static boolean usesTls(Map<String, String> router) {
+        return router.keySet().stream().anyMatch(key -> key.startsWith("tls"))
+                || !Collections.disjoint(TLS_ENTRY_POINTS, entryPoints(router));
+    }
+
+    private static List<String> entryPoints(Map<String, String> router) {
+        return router.containsKey("entrypoints") ? names(router.get("entrypoints")) : List.of();
+    }
+
+    /** Returns whether the user has named the public entry points, and the router uses only others. */
+    private static boolean isPrivate(Map<String, String> router, DockerConfig config) {
+        return !config.entrypoints().isEmpty()
+                && router.containsKey("entrypoints")
+                && Collections.disjoint(names(String.join(",", config.entrypoints())), entryPoints(router));
+    }
+
+    private void check(String router, String key, String value, DockerConfig config) {
         boolean honoured = switch (key) {
-            case "rule", "service" -> true;
-            case "entrypoints" -> PUBLIC_ENTRY_POINTS.containsAll(names(value));
-            case "middlewares" -> names(value).stream().allMatch(this::redirectsToHttps);
+            case "rule", "service", "middlewares" -> true;
+            case "entrypoints" -> !config.entrypoints().isEmpty() || PUBLIC_ENTRY_POINTS.containsAll(names(value));
             case "tls.options" -> value.equals("default");
             default -> HARMLESS.matcher(key).matches();
         };
         if (!honoured) {
             refuse("routers", router, key, value);
         }
-    }
-
-    /**
-     * Returns whether a middleware only redirects to HTTPS, which a load balancer with certificates does automatically.
-     */
-    private boolean redirectsToHttps(String middleware) {
-        Map<String, String> keys = new HashMap<>(keys("middlewares", middleware));
-        keys.remove("redirectscheme.permanent");
-        keys.remove("redirectscheme.port", "443");
-        return keys.equals(Map.of("redirectscheme.scheme", "https"));
     }
 
     /**
@@ -201,7 +366,8 @@ final class TraefikLabels {
                 .toList();
     }
 
-    private Map<String, Map<String, String>> all(String kind) {
+    /** Returns the options of all {@code routers}, {@code services} or {@code middlewares}, by name. */
+    Map<String, Map<String, String>> all(String kind) {
         return parts.computeIfAbsent(kind, none -> new TreeMap<>());
     }
 
@@ -210,6 +376,15 @@ final class TraefikLabels {
     }
 
     private void refuse(String kind, String name, String key, String value) {
-        refusals.add(Translation.refusal("traefik.http." + kind + "." + name + "." + key, value));
+        String advice;
+        if (key.equals("entrypoints")) {
+            advice = "; list the public entry points in docker.entrypoints";
+        } else if (value.endsWith("@internal")) {
+            advice = "; give Traefik's own container the label scrimp.enable=false";
+        } else {
+            advice = Translation.replacement(
+                    REPLACEMENTS.getOrDefault(key, key.contains("healthcheck") ? "health" : "domains"));
+        }
+        refusals.add(Translation.refusal("traefik.http." + kind + "." + name + "." + key, value) + advice);
     }
 }

@@ -1,6 +1,8 @@
 package io.scrimplb.app.agent.containers;
 
+import java.util.Collections;
 import java.util.LinkedHashSet;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -42,6 +44,30 @@ record TraefikRule(Set<String> domains, Set<String> paths) {
         return product && parser.isDone() && (!anyDomain || domains.isEmpty())
                 ? Optional.of(new TraefikRule(domains, paths))
                 : Optional.empty();
+    }
+
+    /** Returns whether this rule has every route of {@code other}. */
+    boolean includes(TraefikRule other) {
+        return sharesDomainWith(other) && domains.containsAll(other.domains) && paths.containsAll(other.paths);
+    }
+
+    boolean sharesRouteWith(TraefikRule other) {
+        return sharesDomainWith(other) && !Collections.disjoint(paths, other.paths);
+    }
+
+    /** Returns whether Scrimp LB may choose this rule for a request that {@code other} matches too. */
+    boolean takesRequestsFrom(TraefikRule other) {
+        return other.domains.isEmpty() && !domains.isEmpty()
+                ? hasPathBelow(other) || other.hasPathBelow(this)
+                : sharesDomainWith(other) && hasPathBelow(other);
+    }
+
+    private boolean hasPathBelow(TraefikRule other) {
+        return paths.stream().anyMatch(path -> other.paths.stream().anyMatch(path::startsWith));
+    }
+
+    private boolean sharesDomainWith(TraefikRule other) {
+        return domains.equals(other.domains) || !Collections.disjoint(domains, other.domains);
     }
 
     /**
@@ -108,7 +134,7 @@ record TraefikRule(Set<String> domains, Set<String> paths) {
                 if (!argument.matches()) {
                     failed = true;
                 } else if (matcher.group(1).equals("Host")) {
-                    terms.add(new Term(argument.group(2), ""));
+                    terms.add(new Term(argument.group(2).toLowerCase(Locale.ROOT), ""));
                 } else {
                     terms.add(new Term("", argument.group(2)));
                 }

@@ -12,11 +12,24 @@ import java.util.Map;
  * @param refusals one message for each unsupported label. Such a label might be an access restriction, so the container
  *     is served only if this list is empty
  */
-record Translation(Map<String, Map<String, String>> applications, List<String> refusals) {
+record Translation(Map<String, Map<String, String>> applications, List<String> refusals, Kind kind) {
+    /** Determines whether the container needs a {@link TraefikConfirmation}. */
+    enum Kind {
+        /** Traefik's labels, as far as earlier versions served them without confirmation. */
+        BASIC_TRAEFIK,
+        TRAEFIK,
+        OTHER
+    }
+
     /** The result for a container with no labels to translate. */
-    static final Translation NONE = new Translation(Map.of(), List.of());
+    static final Translation NONE = new Translation(Map.of(), List.of(), Kind.OTHER);
 
     static String refusal(String label, String value) {
         return QuotedText.printable(label) + "=" + QuotedText.line(value) + " is not supported";
+    }
+
+    /** Returns the end of a refusal, which names the Scrimp label to use instead. */
+    static String replacement(String key) {
+        return "; the replacement is the label scrimp." + key;
     }
 }

@@ -48,7 +48,7 @@ final class VirtualHostVariables {
         if (!verify.equals("off")) {
             refusals.add(Translation.refusal(VERIFY_CLIENT, verify));
         }
-        return new Translation(Map.of("", labels), refusals);
+        return new Translation(Map.of("", labels), refusals, Translation.Kind.OTHER);
     }
 
     /** Returns the labels equivalent to a variable, or empty if the variable is not supported. */

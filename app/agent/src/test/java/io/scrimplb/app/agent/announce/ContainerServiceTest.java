@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.scrimplb.app.agent.config.DockerConfig;
 import io.scrimplb.app.agent.containers.ContainerWatcher;
 import io.scrimplb.app.agent.containers.ScriptedEngine;
+import io.scrimplb.app.agent.containers.TraefikConfirmation;
 import java.net.UnixDomainSocketAddress;
 import java.nio.file.Path;
 import java.util.List;
@@ -26,9 +27,16 @@ class ContainerServiceTest {
         try (ScriptedEngine engine = new ScriptedEngine(directory);
                 ContainerWatcher watcher = new ContainerWatcher(
                         new DockerConfig(
-                                true, Optional.of(UnixDomainSocketAddress.of(engine.socket())), Set.of(), false),
+                                true,
+                                Optional.of(UnixDomainSocketAddress.of(engine.socket())),
+                                Set.of(),
+                                false,
+                                Optional.empty(),
+                                List.of(),
+                                false),
                         Map.of(),
-                        true)) {
+                        true,
+                        new TraefikConfirmation())) {
             engine.listen();
             for (String name : List.of("a-old", "b-new", "c-new")) {
                 engine.run(

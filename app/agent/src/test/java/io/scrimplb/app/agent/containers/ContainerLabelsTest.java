@@ -15,8 +15,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -25,13 +25,13 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 final class ContainerLabelsTest {
-    private static final Set<DockerConfig.Labels> ALL = Set.of(DockerConfig.Labels.values());
+    private static final DockerConfig ALL = ScriptedEngine.reading(DockerConfig.Labels.values());
     private static final String DOMAIN = "scrimp.domains=a.test";
     private static final String ROUTER = "traefik.http.routers.web.";
     private static final String RULE = ROUTER + "rule=Host(`a.test`)";
 
     private static ContainerLabels read(ObjectNode json) {
-        return ContainerLabels.read(Container.of(json, VirtualHostVariables.NAMES), ALL);
+        return ContainerLabels.read(Container.of(json, VirtualHostVariables.NAMES), ALL, Map.of());
     }
 
     private static ContainerLabels read(String... labels) {
@@ -199,7 +199,9 @@ final class ContainerLabelsTest {
         json.withObject("/Config").putArray("Env").add("VIRTUAL_HOST=a.test").add("PASSWORD=secret");
         Container container = Container.of(json, VirtualHostVariables.NAMES);
 
-        assertThat(ContainerLabels.read(container, Set.of()).applications()).isEmpty();
+        assertThat(ContainerLabels.read(container, ScriptedEngine.reading(), Map.of())
+                        .applications())
+                .isEmpty();
         assertThat(container.toString()).doesNotContain("secret");
     }
 
@@ -258,9 +260,9 @@ final class ContainerLabelsTest {
         ContainerLabels read = read(
                 RULE + " && PathPrefix(`/admin`)",
                 ROUTER + "middlewares=auth",
-                "traefik.http.middlewares.auth.basicauth.users=anna:hash");
+                "traefik.http.middlewares.auth.digestauth.users=anna:hash");
 
-        assertRefused(read, "middlewares=auth");
+        assertRefused(read, "middlewares.auth.digestauth");
         assertThat(read.problems().toString()).doesNotContain("anna:hash");
         assertThat(read.closed())
                 .singleElement()

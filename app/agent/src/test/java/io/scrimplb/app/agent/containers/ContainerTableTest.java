@@ -26,7 +26,7 @@ final class ContainerTableTest {
     private static final String DOMAIN = "scrimp.domains=a.test";
     private static final String ALLOW = "scrimp.filters.0.allow=10.0.0.0/8";
 
-    private final ContainerTable table = new ContainerTable(Set.of());
+    private final ContainerTable table = new ContainerTable(ScriptedEngine.reading(), new TraefikConfirmation());
     private Instant now = Instant.parse("2026-01-01T00:00:00Z");
     private boolean connected = true;
 

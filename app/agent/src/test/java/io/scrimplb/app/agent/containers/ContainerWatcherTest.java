@@ -7,7 +7,6 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertTimeout;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.scrimplb.app.agent.config.DockerConfig;
 import io.scrimplb.app.agent.containers.engine.EngineClient;
 import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.app.model.problem.Problem;
@@ -23,8 +22,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -57,9 +54,10 @@ final class ContainerWatcherTest {
         port = RefusingAddress.portForLater();
         engine = new ScriptedEngine(directory);
         watcher = new ContainerWatcher(
-                new DockerConfig(true, Optional.empty(), Set.of(), false),
+                ScriptedEngine.reading(),
                 Map.of("DOCKER_HOST", "unix://" + engine.socket()),
-                true);
+                true,
+                new TraefikConfirmation());
         listen("127.0.0.1");
     }
 

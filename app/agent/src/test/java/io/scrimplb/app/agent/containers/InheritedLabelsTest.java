@@ -8,6 +8,7 @@ import io.scrimplb.app.agent.containers.engine.Container;
 import io.scrimplb.app.agent.containers.engine.Image;
 import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.membership.Application;
+import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -17,7 +18,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Labels and variables are written in one text, separated by spaces. Names in upper case are variables. */
 final class InheritedLabelsTest {
-    private static final Set<DockerConfig.Labels> ALL = Set.of(DockerConfig.Labels.values());
+    private static final DockerConfig ALL = ScriptedEngine.reading(DockerConfig.Labels.values());
     private static final String DOMAIN = "scrimp.domains=own.test";
     private static final String RULE = "traefik.http.routers.own.rule=Host(`own.test`)";
     private static final String BUILT = "com.docker.compose.project=bank com.docker.compose.service=vault";
@@ -38,7 +39,8 @@ final class InheritedLabelsTest {
         return InheritedLabels.read(
                 Container.of(json(ofImage + " " + own), VirtualHostVariables.NAMES),
                 Image.of(json(ofImage), VirtualHostVariables.NAMES),
-                ALL);
+                ALL,
+                Map.of());
     }
 
     private static String served(ContainerLabels read) {
@@ -133,8 +135,8 @@ final class InheritedLabelsTest {
     @ParameterizedTest
     @CsvSource({"scrimp.paths=/admin, 0", "scrimp.paths=/admin scrimp.filters.0.allow=10.0.0.0/8, 1"})
     void withAnUnknownImageAContainerIsNotServedAndOnlyAProtectedPathIsClosed(String labels, int closed) {
-        ContainerLabels read =
-                InheritedLabels.read(Container.of(json(DOMAIN + " " + labels), Set.of()), Image.unknown("403"), ALL);
+        ContainerLabels read = InheritedLabels.read(
+                Container.of(json(DOMAIN + " " + labels), Set.of()), Image.unknown("403"), ALL, Map.of());
 
         assertThat(read.applications()).isEmpty();
         assertThat(read.problems()).singleElement().asString().contains("cannot be inspected (403)");

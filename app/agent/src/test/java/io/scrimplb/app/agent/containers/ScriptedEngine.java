@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.agent.config.DockerConfig;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -20,6 +21,7 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -67,6 +69,11 @@ public final class ScriptedEngine implements AutoCloseable {
         json.putObject("HostConfig").put("NetworkMode", "bridge");
         json.withObject("/NetworkSettings/Networks/bridge").put("IPAddress", address);
         return json;
+    }
+
+    /** Returns the default settings, with additional kinds of labels. */
+    static DockerConfig reading(DockerConfig.Labels... kinds) {
+        return new DockerConfig(true, Optional.empty(), Set.of(kinds), false, Optional.empty(), List.of(), false);
     }
 
     public Path socket() {

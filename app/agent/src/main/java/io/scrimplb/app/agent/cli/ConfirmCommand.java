@@ -1,0 +1,71 @@
+package io.scrimplb.app.agent.cli;
+
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import io.scrimplb.app.agent.api.ConfirmationResources;
+import io.scrimplb.app.agent.api.ConfirmationResources.Unconfirmed;
+import io.scrimplb.app.core.cli.AdminClient;
+import io.scrimplb.app.core.cli.CommandContext;
+import io.scrimplb.app.core.cli.CommandFailure;
+import io.scrimplb.app.core.cli.CommandSpecs;
+import io.scrimplb.app.core.cli.ConfigFlags;
+import io.scrimplb.app.core.cli.ExitCode;
+import io.scrimplb.app.core.cli.ProcessApi;
+import io.scrimplb.app.core.cli.ProcessSearch;
+import java.io.IOException;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import picocli.CommandLine.Model.CommandSpec;
+
+/** Implements {@code scrimp confirm}. */
+public record ConfirmCommand(CommandContext context) {
+    public CommandSpec spec() {
+        CommandSpec spec = CommandSpecs.create(
+                "confirm",
+                "Lists what Traefik's labels would publish, and asks to go on.",
+                "",
+                "Example:  scrimp confirm",
+                "",
+                "Run this once on each machine that uses --docker traefik.");
+        BooleanSupplier yes = CommandSpecs.flag(spec, "Publishes the routes without asking", "-y", "--yes");
+        ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
+        return CommandSpecs.runs(spec, () -> {
+            List<AdminClient> processes =
+                    ProcessSearch.of(context.locate(flags)).all();
+            if (processes.isEmpty()) {
+                throw new CommandFailure("no running process was found; " + ProcessSearch.ADVICE);
+            }
+            boolean found = false;
+            for (AdminClient process : processes) {
+                found |= confirm(new ProcessApi(process), yes.getAsBoolean());
+            }
+            context.out()
+                    .println(
+                            found
+                                    ? "Confirmed. From now on, containers with Traefik's labels are served without asking."
+                                    : "No container is waiting for confirmation.");
+            return ExitCode.OK;
+        });
+    }
+
+    /** Returns false if the process has nothing to confirm. */
+    private boolean confirm(ProcessApi process, boolean yes) throws IOException {
+        Unconfirmed waiting = process.get(ConfirmationResources.PATH, Unconfirmed.class);
+        if (waiting.routes().isEmpty()) {
+            return false;
+        }
+        context.out().println("Traefik's labels will publish these routes:");
+        waiting.routes().forEach(route -> context.out().println("  " + route));
+        context.out().print("""
+                Traefik's own configuration is not read, so any protection on its entry points is lost.
+                A path covers whole segments only: /admin covers /admin/users, but not /admin.php.
+                To keep a container private, first give it the label scrimp.enable=false.
+                """);
+        context.out().flush();
+        if (!yes && !(context.interactive().getAsBoolean() && context.confirms("Publish these routes?"))) {
+            throw new CommandFailure("nothing was published; to publish these routes, run 'scrimp confirm --yes'");
+        }
+        process.post(
+                ConfirmationResources.PATH + "?revision=" + waiting.revision(), JsonNodeFactory.instance.objectNode());
+        return true;
+    }
+}

@@ -1,0 +1,183 @@
+package io.scrimplb.app.agent.containers;
+
+import io.scrimplb.app.model.problem.QuotedText;
+import io.scrimplb.seed.io.IpLiteral;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+
+/**
+ * Translates the middlewares of one Traefik router into filters. A filter is written as the labels below {@code
+ * scrimp.filters.N}. Refusals never quote the value of an option, because it may be a secret.
+ */
+final class TraefikMiddlewares {
+    /** For each kind of middleware, the Scrimp label that serves the same purpose. */
+    private static final Map<String, String> REPLACEMENTS = Map.ofEntries(
+            Map.entry("addprefix", "filters.0.rewrite.path"),
+            Map.entry("basicauth", "filters.0.auth.users.NAME"),
+            Map.entry("buffering", "body-bytes"),
+            Map.entry("compress", "filters.0.compress"),
+            Map.entry("digestauth", "filters.0.auth.users.NAME"),
+            Map.entry("errors", "error-pages"),
+            Map.entry("forwardauth", "filters.0.auth.login"),
+            Map.entry("headers", "filters.0.headers"),
+            Map.entry("inflightreq", "rate-limit"),
+            Map.entry("ipallowlist", "filters.0.allow"),
+            Map.entry("ipwhitelist", "filters.0.allow"),
+            Map.entry("passtlsclientcert", "filters.0.auth.client-ca"),
+            Map.entry("ratelimit", "rate-limit"),
+            Map.entry("redirectregex", "filters.0.respond.location"),
+            Map.entry("redirectscheme", "filters.0.respond.location"),
+            Map.entry("replacepath", "filters.0.rewrite.path"),
+            Map.entry("replacepathregex", "filters.0.rewrite.path"),
+            Map.entry("circuitbreaker", "health"),
+            Map.entry("retry", "health"),
+            Map.entry("stripprefix", "filters.0.rewrite.path"),
+            Map.entry("stripprefixregex", "filters.0.rewrite.path"));
+
+    private final Consumer<String> refusals;
+    private final List<Map<String, String>> protection = new ArrayList<>();
+    private final List<Map<String, String>> rewrites = new ArrayList<>();
+    private final TraefikHeaders headers = new TraefikHeaders();
+    private boolean compresses;
+    private boolean redirects;
+
+    TraefikMiddlewares(Consumer<String> refusals) {
+        this.refusals = refusals;
+    }
+
+    /**
+     * Adds the router's next middleware.
+     *
+     * @param labels the labels below {@code traefik.http.middlewares.NAME}; not empty
+     */
+    void add(String name, Map<String, String> labels) {
+        var all = new TraefikOptions(labels);
+        String kind = all.left().iterator().next().split("\\.", -1)[0];
+        var options = new TraefikOptions(all.below(kind + "."));
+        all.ignore(kind, "true");
+        String fault = switch (kind) {
+            case "basicauth" -> addPassword(options);
+            case "ipallowlist", "ipwhitelist" -> addAllowList(options);
+            case "stripprefix" -> addRewrites(options);
+            case "redirectscheme" -> addRedirect(options);
+            case "compress" -> {
+                compresses = true;
+                options.ignore("excludedcontenttypes", "text/event-stream");
+                yield "";
+            }
+            case "headers" -> {
+                headers.add(options);
+                yield "";
+            }
+            default -> {
+                options.left().clear();
+                yield " is not supported";
+            }
+        };
+        String label = "traefik.http.middlewares." + name + ".";
+        String advice = Translation.replacement(REPLACEMENTS.getOrDefault(kind, "filters"));
+        for (String option : options.left()) {
+            refusals.accept(QuotedText.printable(label + kind + "." + option) + " is not supported" + advice);
+        }
+        if (!fault.isEmpty() && options.left().isEmpty()) {
+            refusals.accept(QuotedText.printable(label + kind) + fault + advice);
+        }
+        for (String option : all.left()) {
+            refusals.accept(QuotedText.printable(label + option)
+                    + " is not valid, because a middleware must be of exactly one kind");
+        }
+    }
+
+    // The following methods return the rest of a refusal that begins with the middleware's label, or an empty string.
+
+    private String addPassword(TraefikOptions options) {
+        // Our realm is fixed, and applications never receive the password.
+        options.text("realm");
+        options.ignore("removeheader", "true");
+        options.text("headerfield").ifPresent(headers::addUser);
+        Map<String, String> users = new HashMap<>();
+        for (String user : options.list("users")) {
+            String[] parts = user.split(":", -1);
+            if (parts.length != 2 || parts[1].isEmpty()) {
+                return ".users must be a list of NAME:HASH, with each $ written as $$ in a Compose file";
+            }
+            users.put("auth.users." + parts[0], parts[1]);
+        }
+        protection.add(users);
+        return users.isEmpty() ? ".users is missing or empty" : "";
+    }
+
+    private String addAllowList(TraefikOptions options) {
+        options.ignore("ipstrategy.depth", "0");
+        options.ignore("rejectstatuscode", "403");
+        List<String> ranges = options.list("sourcerange");
+        // Our filter also accepts names, which would turn a typing error into a DNS lookup.
+        if (ranges.isEmpty()
+                || ranges.stream()
+                        .anyMatch(range ->
+                                IpLiteral.parse(range.split("/", -1)[0]).isEmpty())) {
+            return ".sourcerange must be a list of addresses and networks";
+        }
+        protection.add(Map.of("allow", String.join(",", ranges)));
+        return "";
+    }
+
+    private String addRewrites(TraefikOptions options) {
+        options.flag("forceslash");
+        List<String> prefixes = new ArrayList<>();
+        for (String prefix : options.list("prefixes")) {
+            // Traefik strips the first prefix that matches, whereas our filter strips the longest.
+            if (prefixes.stream().noneMatch(earlier -> prefix.startsWith(earlier.replaceFirst("/?$", "/")))) {
+                prefixes.add(prefix);
+            }
+        }
+        if (prefixes.isEmpty() || !rewrites.isEmpty()) {
+            return prefixes.isEmpty() ? ".prefixes is missing or empty" : " is not supported after another stripprefix";
+        }
+        for (String prefix : prefixes) {
+            // Traefik forwards a request for the prefix itself, which the last filter would redirect to PREFIX/.
+            if (!prefix.endsWith("/")) {
+                rewrites.add(Map.of(
+                        "when.exact-paths",
+                        prefix,
+                        "rewrite.path",
+                        "/",
+                        "headers.request.set.X-Forwarded-Prefix",
+                        TraefikHeaders.literal(prefix)));
+            }
+        }
+        rewrites.add(Map.of("when.paths", String.join(",", prefixes), "rewrite.path", "/"));
+        return "";
+    }
+
+    /** Adds no filter, because a load balancer with certificates redirects to HTTPS by itself. */
+    private String addRedirect(TraefikOptions options) {
+        redirects = true;
+        options.text("permanent");
+        options.ignore("port", "443");
+        return options.text("scheme").orElse("").equals("https") ? "" : ".scheme must be https";
+    }
+
+    /** Returns whether the router redirects to HTTPS, and has no protection that skipping it would lose. */
+    boolean redirects() {
+        return redirects && protection.isEmpty();
+    }
+
+    /** Returns the filters that restrict access, in the order of their middlewares. */
+    List<Map<String, String>> protection() {
+        return protection;
+    }
+
+    List<Map<String, String>> filters() {
+        List<Map<String, String>> filters = new ArrayList<>(protection);
+        filters.addAll(rewrites);
+        filters.addAll(headers.filters());
+        if (compresses) {
+            filters.add(Map.of("compress", "true"));
+        }
+        return filters;
+    }
+}

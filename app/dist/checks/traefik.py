@@ -1,0 +1,91 @@
+"""The application and the client of traefik.sh. Usage: traefik.py serve | (ready | closed | record) ADDRESS"""
+
+import base64
+import gzip
+import http.client
+import http.server
+import ssl
+import sys
+
+# These response headers depend on the proxy or on the moment, and not on the labels.
+IGNORED = {"date", "content-length", "transfer-encoding", "connection", "x-request-id"}
+
+
+class Echo(http.server.BaseHTTPRequestHandler):
+    def do_GET(self):
+        shown = ("x-test-", "x-forwarded-prefix", "x-forwarded-proto", "authorization", "host")
+        headers = sorted(f"{name}: {value}" for name, value in self.headers.items() if name.lower().startswith(shown))
+        body = "\n".join([f"application got {self.command} {self.path}", *headers]).ljust(4000).encode()
+        self.send_response(302 if self.path == "/leave" else 200)
+        if self.path == "/leave":
+            self.send_header("Location", self.headers["X-Forwarded-Prefix"] + "/login")
+        self.send_header("Content-Type", "text/plain")
+        self.send_header("Content-Length", len(body))
+        self.send_header("X-Powered-By", "Python")
+        self.send_header("X-Frame-Options", "SAMEORIGIN")
+        self.end_headers()
+        self.wfile.write(body)
+
+    do_POST = do_OPTIONS = do_GET
+
+
+def login(credentials):
+    return {"Authorization": "Basic " + base64.b64encode(credentials.encode()).decode(), "X-Test-User": "forged"}
+
+
+CASES = [
+    (200, "GET https move-plain /", {"Accept-Encoding": "gzip"}),
+    (404, "GET https lan /", {}),
+    (301, "GET http auth /a?b=c", {}),
+    (308, "POST http auth /a", {}),
+    (401, "GET https auth /", {}),
+    (401, "GET https auth /", login("anna:wrong")),
+    (200, "GET https auth /", login("anna:secret")),
+    (200, "GET https auth /", login("ben:other")),
+    (200, "POST https auth /hook/a", {}),
+    (200, "GET https allow /", {}),
+    (403, "GET https deny /", {"X-Forwarded-For": "192.0.2.1"}),
+    (401, "GET https late /", {}),
+    (403, "GET https late /", login("anna:secret")),
+    *[(200, "GET https strip " + path, {}) for path in ("/api", "/api/", "/api?a", "/api/v1/a%20b?c=d", "/old/a", "/a")],
+    (302, "GET https strip /api/leave", {}),
+    (200, "GET https strip /api/a", {"Accept-Encoding": "gzip"}),
+    (200, "GET https headers /", {"X-Test-Order": "client", "X-Test-Removed": "client"}),
+    (200, "GET https cors /", {"Origin": "https://b.test"}),
+    (200, "GET https cors /", {"Origin": "https://evil.test"}),
+    (200, "OPTIONS https cors /", {"Origin": "https://a.test", "Access-Control-Request-Method": "PUT"}),
+    (200, "OPTIONS https cors /", {}),
+]
+
+
+def ask(address, request, headers):
+    """Returns the status, and the lines that are compared."""
+    method, scheme, host, path = request.split()
+    if scheme == "https":
+        connection = http.client.HTTPSConnection(address, timeout=60, context=ssl._create_unverified_context())
+    else:
+        connection = http.client.HTTPConnection(address, timeout=60)
+    connection.request(method, path, headers={"Host": host + ".example.com", **headers})
+    response = connection.getresponse()
+    body = response.read()
+    if response.getheader("Content-Encoding") == "gzip":
+        body = gzip.decompress(body)
+    lines = sorted(f"{name.lower()}: {value}" for name, value in response.getheaders() if name.lower() not in IGNORED)
+    if body.startswith(b"application got"):
+        return response.status, lines + body.decode().strip().splitlines()
+    # Each proxy has its own error pages and its own realm.
+    kept = ("location", "www-authenticate", "access-control-")
+    return response.status, [line.split(" realm=")[0] for line in lines if line.startswith(kept)]
+
+
+def main(mode, address=None):
+    if mode == "serve":
+        http.server.ThreadingHTTPServer(("", 80), Echo).serve_forever()
+    for expected, request, headers in CASES:
+        status, lines = ask(address, request, headers)
+        print(f"> {request} {headers}", status, *lines, sep="\n")
+        if (mode == "ready" and status != expected) or (mode == "closed" and status == 200):
+            sys.exit("unexpected status")
+
+
+main(*sys.argv[1:])

@@ -1,0 +1,94 @@
+# The project of traefik.sh. The image has only BusyBox, so the programs are mounted from the machine.
+name: move
+
+x-application: &application
+  image: hello
+  command: [/usr/bin/python3, -IS, /move/traefik.py, serve]
+  volumes: [/usr:/usr:ro, /lib:/lib:ro, /lib64:/lib64:ro, /srv/move:/move:ro]
+  stop_signal: KILL
+
+services:
+  traefik:
+    image: hello
+    command:
+      - /move/traefik
+      - --providers.docker.exposedbydefault=false
+      - --providers.docker.defaultrule=Host(`move-{{ index .Labels "com.docker.compose.service" }}.example.com`)
+      - --entrypoints.web.address=:80
+      - --entrypoints.websecure.address=:443
+      - --entrypoints.websecure.http.tls=true
+      - --entrypoints.lan.address=:8443
+    ports: ["80:80", "443:443"]
+    volumes: [/run/docker.sock:/var/run/docker.sock, /usr:/usr:ro, /lib:/lib:ro, /lib64:/lib64:ro, /srv/move:/move:ro]
+    stop_signal: KILL
+    labels:
+      - traefik.enable=true
+      - traefik.http.middlewares.https.redirectscheme.scheme=https
+      - traefik.http.middlewares.https.redirectscheme.permanent=true
+      - traefik.http.middlewares.staff.basicAuth.users=anna:$$apr1$$rfxpN3Vi$$cbVxIMrEBfobWLmHO9hAP.,ben:$$2y$$05$$aNEue26gy8YXNOqnx12goeutL6XUD6wzbBOqI/1VMB6mjqU01.eJK
+      - traefik.http.middlewares.staff.basicAuth.removeHeader=true
+  plain:
+    <<: *application
+    labels: [traefik.enable=true]
+  password:
+    <<: *application
+    labels:
+      - traefik.enable=true
+      - traefik.http.routers.http.rule=Host(`auth.example.com`)
+      - traefik.http.routers.http.entrypoints=web
+      - traefik.http.routers.http.middlewares=https
+      - traefik.http.routers.auth.rule=Host(`auth.example.com`)
+      - traefik.http.routers.auth.entrypoints=websecure
+      - traefik.http.routers.auth.middlewares=staff@docker
+      - traefik.http.routers.hook.rule=Host(`auth.example.com`) && PathPrefix(`/hook`)
+      - traefik.http.routers.hook.entrypoints=websecure
+      - traefik.http.routers.lan.rule=Host(`lan.example.com`)
+      - traefik.http.routers.lan.entrypoints=lan
+  networks:
+    <<: *application
+    labels:
+      - traefik.enable=true
+      - traefik.http.middlewares.here.ipallowlist.sourcerange=10.0.0.1, 203.0.113.7/24
+      - traefik.http.middlewares.there.ipwhitelist.sourcerange=192.0.2.0/24,fd00::/8
+      - traefik.http.routers.here.rule=Host(`allow.example.com`)
+      - traefik.http.routers.here.middlewares=here
+      - traefik.http.routers.there.rule=Host(`deny.example.com`)
+      - traefik.http.routers.there.middlewares=here,there,staff
+      - traefik.http.routers.late.rule=Host(`late.example.com`)
+      - traefik.http.routers.late.middlewares=staff,there
+  paths:
+    <<: *application
+    labels:
+      - traefik.enable=true
+      - traefik.http.middlewares.strip.stripprefix.prefixes=/api,/api/v1,/old
+      - traefik.http.middlewares.zip.compress=true
+      - traefik.http.routers.strip.rule=Host(`strip.example.com`)
+      - traefik.http.routers.strip.middlewares=strip,zip
+  headers:
+    <<: *application
+    labels:
+      - traefik.enable=true
+      - traefik.http.middlewares.first.headers.customRequestHeaders.X-Test-Order=first
+      - traefik.http.middlewares.first.headers.customRequestHeaders.X-Test-Removed=
+      - traefik.http.middlewares.first.headers.customRequestHeaders.X-Forwarded-Proto=https
+      - traefik.http.middlewares.first.headers.customResponseHeaders.X-Order=first {host} $$uri 5%
+      - traefik.http.middlewares.first.headers.customResponseHeaders.X-Powered-By=
+      - traefik.http.middlewares.second.headers.customRequestHeaders.X-Test-Order=second
+      - traefik.http.middlewares.second.headers.customResponseHeaders.X-Order=second
+      - traefik.http.middlewares.second.headers.frameDeny=true
+      - traefik.http.middlewares.second.headers.browserXssFilter=true
+      - traefik.http.middlewares.second.headers.contentTypeNosniff=true
+      - traefik.http.middlewares.second.headers.contentSecurityPolicy=default-src 'self'
+      - traefik.http.middlewares.second.headers.referrerPolicy=same-origin
+      - traefik.http.middlewares.second.headers.stsSeconds=31536000
+      - traefik.http.middlewares.second.headers.stsIncludeSubdomains=true
+      - traefik.http.middlewares.second.headers.stsPreload=true
+      - traefik.http.middlewares.cors.headers.accessControlAllowOriginList=https://a.test,https://b.test
+      - traefik.http.middlewares.cors.headers.accessControlAllowMethods=GET, PUT
+      - traefik.http.middlewares.cors.headers.accessControlAllowHeaders=Content-Type
+      - traefik.http.middlewares.cors.headers.accessControlAllowCredentials=true
+      - traefik.http.middlewares.cors.headers.accessControlMaxAge=100
+      - traefik.http.routers.headers.rule=Host(`headers.example.com`)
+      - traefik.http.routers.headers.middlewares=first,second
+      - traefik.http.routers.cors.rule=Host(`cors.example.com`)
+      - traefik.http.routers.cors.middlewares=cors
