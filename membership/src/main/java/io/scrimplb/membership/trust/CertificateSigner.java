@@ -35,8 +35,13 @@ record CertificateSigner(X500Principal name, PrivateKey key) {
     }
 
     X509Certificate issue(PublicKey subject, Optional<GrantExtension> extension) {
-        return CertificateWriter.signed(
-                this, CertificateWriter.name(ClusterAuthority.shortFingerprint(subject)), subject, extension);
+        byte[] extensions = extension.isEmpty()
+                ? new byte[0]
+                : DerWriter.bytesOf(list -> list.sequence(grant -> grant.oid(GrantExtension.OID)
+                        .octetString(extension.get().encoded())));
+        X500Principal subjectName = CertificateWriter.name(ClusterAuthority.shortFingerprint(subject));
+        return CertificateWriter.forCluster(name, subjectName, subject, extensions)
+                .sign(key);
     }
 
     @Override

@@ -2,21 +2,35 @@ package io.scrimplb.membership.trust;
 
 import java.io.ByteArrayInputStream;
 import java.math.BigInteger;
+import java.security.PrivateKey;
 import java.security.PublicKey;
 import java.security.SecureRandom;
 import java.security.cert.CertificateEncodingException;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
 import java.util.Arrays;
-import java.util.Optional;
 import java.util.function.Consumer;
 import javax.security.auth.x500.X500Principal;
 
-/** Creates minimal X.509 v3 certificates (RFC 5280, 4.1). The JDK has no public API for this. Stateless. */
-final class CertificateWriter {
+/**
+ * Writes an X.509 v3 certificate (RFC 5280, 4.1) with the given fields. The JDK has no public API for this.
+ *
+ * @param key the subject's public key
+ * @param extensions the concatenated DER encodings of the extensions; may be empty
+ */
+public record CertificateWriter(
+        X500Principal issuer,
+        X500Principal subject,
+        PublicKey key,
+        Instant notBefore,
+        Instant notAfter,
+        byte[] extensions) {
     /** ecdsa-with-SHA256 (RFC 5758, 3.2); no parameters. */
-    static final String ECDSA_SHA256 = "1.2.840.10045.4.3.2";
+    public static final String ECDSA_SHA256 = "1.2.840.10045.4.3.2";
     /** id-alg-unsigned (RFC 9925, 3). */
     private static final String UNSIGNED = "1.3.6.1.5.5.7.6.36";
 
@@ -28,26 +42,32 @@ final class CertificateWriter {
      * 5280, 4.1.2.2).
      */
     private static final int SERIAL_BITS = 127;
-    /**
-     * Certificates are valid from 1970 and never expire (RFC 5280, 4.1.2.5), so that a wrong clock cannot lock out a
-     * member. Expiry would add no security, because anyone who knows the cluster secret can issue a new certificate at
-     * any time.
-     */
-    private static final String NOT_BEFORE = "700101000000Z";
 
-    private static final String NOT_AFTER = "99991231235959Z";
+    private static final DateTimeFormatter TIME =
+            DateTimeFormatter.ofPattern("uuuuMMddHHmmss'Z'").withZone(ZoneOffset.UTC);
+
+    /** The end of 9999, which marks a certificate that never expires (RFC 5280, 4.1.2.5). */
+    private static final Instant NEVER = Instant.ofEpochSecond(253_402_300_799L);
+
     private static final int EXTENSIONS_TAG = 3;
 
-    private CertificateWriter() {}
-
     /**
-     * Creates a certificate for {@code key}, signed by {@code issuer}. The {@code extension}, if present, lists the key
-     * holder's permissions.
+     * Describes a certificate for use within the cluster. It is valid from 1970 and never expires, so that a wrong clock
+     * cannot lock out a member. Expiry would add no security, because anyone who knows the cluster secret can issue a new
+     * certificate at any time.
      */
-    static X509Certificate signed(
-            CertificateSigner issuer, X500Principal subject, PublicKey key, Optional<GrantExtension> extension) {
-        byte[] toBeSigned = toBeSigned(issuer.name(), subject, key, ECDSA_SHA256, extension);
-        return parsed(assembled(toBeSigned, ECDSA_SHA256, P256.sign(issuer.key(), toBeSigned)));
+    static CertificateWriter forCluster(X500Principal issuer, X500Principal subject, PublicKey key, byte[] extensions) {
+        return new CertificateWriter(issuer, subject, key, Instant.EPOCH, NEVER, extensions);
+    }
+
+    /** Creates the certificate, signed with the issuer's P-256 key. */
+    public X509Certificate sign(PrivateKey issuerKey) {
+        return parsed(signed(issuerKey, toBeSigned(ECDSA_SHA256)));
+    }
+
+    /** Signs a certificate or signing request. Returns a DER SEQUENCE of the content, the algorithm and the signature. */
+    public static byte[] signed(PrivateKey key, byte[] content) {
+        return assembled(content, ECDSA_SHA256, P256.sign(key, content));
     }
 
     /**
@@ -55,11 +75,11 @@ final class CertificateWriter {
      * anchor. The certificate itself proves nothing.
      */
     static X509Certificate unsigned(X500Principal name, PublicKey key) {
-        byte[] toBeSigned = toBeSigned(name, name, key, UNSIGNED, Optional.empty());
+        byte[] toBeSigned = forCluster(name, name, key, new byte[0]).toBeSigned(UNSIGNED);
         return parsed(assembled(toBeSigned, UNSIGNED, new byte[0]));
     }
 
-    static X500Principal name(String commonName) {
+    public static X500Principal name(String commonName) {
         return new X500Principal(DerWriter.bytesOf(name -> name.sequence(parts ->
                 parts.set(part -> part.sequence(pair -> pair.oid(COMMON_NAME).utf8(commonName))))));
     }
@@ -84,7 +104,7 @@ final class CertificateWriter {
         }
     }
 
-    static byte[] der(X509Certificate certificate) {
+    public static byte[] der(X509Certificate certificate) {
         try {
             return certificate.getEncoded();
         } catch (CertificateEncodingException e) {
@@ -92,25 +112,19 @@ final class CertificateWriter {
         }
     }
 
-    private static byte[] toBeSigned(
-            X500Principal issuer,
-            X500Principal subject,
-            PublicKey key,
-            String algorithm,
-            Optional<GrantExtension> extension) {
+    private byte[] toBeSigned(String algorithm) {
         Consumer<DerWriter> fields = certificate -> {
             certificate
                     .explicit(0, version -> version.integer(VERSION_3))
                     .integer(new BigInteger(SERIAL_BITS, new SecureRandom()).setBit(SERIAL_BITS - 1))
                     .sequence(identifier -> identifier.oid(algorithm))
                     .encoded(issuer.getEncoded())
-                    .sequence(validity -> validity.utcTime(NOT_BEFORE).generalizedTime(NOT_AFTER))
+                    .sequence(validity -> time(time(validity, notBefore), notAfter))
                     .encoded(subject.getEncoded())
                     .encoded(key.getEncoded());
-            extension.ifPresent(grant -> certificate.explicit(
-                    EXTENSIONS_TAG,
-                    extensions -> extensions.sequence(list ->
-                            list.sequence(one -> one.oid(GrantExtension.OID).octetString(grant.encoded())))));
+            if (extensions.length > 0) {
+                certificate.explicit(EXTENSIONS_TAG, all -> all.sequence(list -> list.encoded(extensions)));
+            }
         };
         return DerWriter.bytesOf(writer -> writer.sequence(fields));
     }
@@ -128,5 +142,11 @@ final class CertificateWriter {
         } catch (CertificateException e) {
             throw new IllegalStateException("cannot parse the generated certificate", e);
         }
+    }
+
+    /** Writes a time, using a two-digit year for dates through 2049 (RFC 5280, 4.1.2.5). */
+    private static DerWriter time(DerWriter writer, Instant instant) {
+        String text = TIME.format(instant);
+        return text.compareTo("2050") < 0 ? writer.utcTime(text.substring(2)) : writer.generalizedTime(text);
     }
 }

@@ -2,9 +2,11 @@ package io.scrimplb.app.acme;
 
 import io.scrimplb.app.acme.config.AcmeConfig;
 import io.scrimplb.app.acme.config.AcmeSchema;
+import io.scrimplb.app.acme.local.LocalCaProblem;
 import io.scrimplb.app.acme.order.AcmeProblem;
 import io.scrimplb.app.acme.order.AcmeService;
 import io.scrimplb.app.acme.order.AcmeSettings;
+import io.scrimplb.app.core.cli.CommandContext;
 import io.scrimplb.app.core.config.ConfigSection;
 import io.scrimplb.app.core.config.LoadBalancerConfig;
 import io.scrimplb.app.core.dnsprovider.TxtStore;
@@ -14,9 +16,11 @@ import io.scrimplb.app.model.problem.ProblemCode;
 import io.scrimplb.app.routing.balancer.BalancerCore;
 import io.scrimplb.app.routing.balancer.FeatureModule;
 import io.scrimplb.app.routing.balancer.OwnNameServers;
+import java.util.ArrayList;
 import java.util.List;
+import picocli.CommandLine.Model.CommandSpec;
 
-/** Obtains and renews certificates automatically through ACME. */
+/** Obtains and renews certificates automatically through ACME, or from the built-in CA for local names. */
 public final class AcmeModule implements FeatureModule {
     @Override
     public List<ConfigSection> sections() {
@@ -44,6 +48,20 @@ public final class AcmeModule implements FeatureModule {
         // Hand our certificate orders over to another load balancer at the very start of shutdown. The CA's validation
         // requests may still be sent to us, and at that stage we can still answer them.
         balancer.leaving().before(Features.OTHERS, acme);
+
+        var local = new LocalCaFeature(balancer);
+        balancer.extend(local);
+        balancer.opening().after(acme, local);
+    }
+
+    @Override
+    public List<String> commandNames() {
+        return List.of("ca");
+    }
+
+    @Override
+    public CommandSpec command(String name, CommandContext context) {
+        return new CaCommand(context).spec();
     }
 
     private static TxtStore challenges(BalancerCore balancer) {
@@ -56,6 +74,8 @@ public final class AcmeModule implements FeatureModule {
 
     @Override
     public List<ProblemCode> problemCodes() {
-        return List.of(AcmeProblem.values());
+        List<ProblemCode> codes = new ArrayList<>(List.of(AcmeProblem.values()));
+        codes.addAll(List.of(LocalCaProblem.values()));
+        return codes;
     }
 }

@@ -66,9 +66,9 @@ class CommandsIT {
                         "--join",
                         fabric.address(1),
                         "--app",
-                        "blog=8081,blog.test",
+                        "blog=8081,blog.example.com",
                         "--app",
-                        "shop=8082,shop.test")
+                        "shop=8082,shop.example.com")
                 .start();
         two.awaitLog("application shop: routed");
         Waiting.until(
@@ -87,7 +87,9 @@ class CommandsIT {
                                 .doesNotContain("blog"),
                         open -> assertThat(open).contains("Anybody can join the cluster", "cluster-secret"),
                         certificate -> assertThat(certificate)
-                                .contains("No certificate covers blog.test, shop.test", "Add a certificate"));
+                                .contains(
+                                        "No certificate covers blog.example.com, shop.example.com",
+                                        "Add a certificate"));
 
         assertThat(fabric.output("one", terminal("top"))).contains("exit 0 taken True restored True", "left True");
 

@@ -117,7 +117,7 @@ class TlsIT {
         web.put("name", "blog")
                 .put("listen-port", 443)
                 .put("addresses", "127.0.0.1:8081")
-                .put("domains", "blog.test");
+                .put("domains", "blog.example.com");
         Path file = Files.writeString(directory.resolve("lb.json"), config.toString());
         Scrimp lb = rig.scrimp("lb", "-c", file.toString())
                 .under(fabric.on("public"))
@@ -126,7 +126,9 @@ class TlsIT {
         lb.awaitLog("load balancer ready");
 
         Curl curl = new Curl(fabric, file);
-        Waiting.until("blog answers", () -> curl.run("-k", "https://blog.test/").equals("blog"));
+        Waiting.until(
+                "blog answers",
+                () -> curl.run("-k", "https://blog.example.com/").equals("blog"));
         assertThat(fabric.output("public", "curl", "-s", "-m", "10", "http://127.0.0.1:9494/api/v1/status"))
                 .contains("\"source\" : \"self-signed\"");
     }
@@ -204,7 +206,7 @@ class TlsIT {
     private record Curl(Fabric fabric, Path root) {
         String run(String... arguments) throws Exception {
             List<String> command = new ArrayList<>(List.of("curl", "-sS", "-m", "10", "--cacert", root.toString()));
-            for (String host : List.of("blog.test", "www.shop.test")) {
+            for (String host : List.of("blog.test", "www.shop.test", "blog.example.com")) {
                 for (int port : new int[] {80, 443}) {
                     command.addAll(List.of("--resolve", host + ":" + port + ":127.0.0.1"));
                 }

@@ -2,6 +2,7 @@ package io.scrimplb.app.acme.order;
 
 import io.scrimplb.app.core.certificates.JdkCrypto;
 import io.scrimplb.app.core.certificates.SelfSignedCertificate;
+import io.scrimplb.membership.trust.CertificateWriter;
 import io.scrimplb.membership.trust.DerWriter;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -176,7 +177,7 @@ final class AcmeClient {
                                 .set(values -> values.sequence(extensions -> extensions.sequence(extension -> extension
                                         .oid(SelfSignedCertificate.SUBJECT_ALTERNATIVE_NAME)
                                         .octetString(names))))))));
-        return JdkCrypto.signed(pair.getPrivate(), info);
+        return CertificateWriter.signed(pair.getPrivate(), info);
     }
 
     /**

@@ -1,6 +1,7 @@
 package io.scrimplb.app.acme.order;
 
 import io.scrimplb.app.acme.config.AcmeConfig;
+import io.scrimplb.app.core.certificates.CertificateNames;
 import io.scrimplb.app.core.certificates.JdkCrypto;
 import io.scrimplb.app.core.config.TlsConfig;
 import io.scrimplb.app.core.dnsprovider.ChallengeDns;
@@ -8,8 +9,10 @@ import io.scrimplb.app.core.dnsprovider.TxtStore;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 
 /**
  * The configuration of automatic certificates.
@@ -32,6 +35,10 @@ public record AcmeSettings(
         boolean check,
         int httpPort,
         Path state) {
+    /** The hosts of well-known public CAs. They remain public even if {@code acme.ca} names a file with their roots. */
+    private static final Pattern PUBLIC_AUTHORITY =
+            Pattern.compile(".*\\.(letsencrypt\\.org|pki\\.goog|(zerossl|ssl|sectigo|digicert|actalis)\\.com)");
+
     /** The directory URL of Let's Encrypt. */
     public static final URI DEFAULT_DIRECTORY = URI.create("https://acme-v02.api.letsencrypt.org/directory");
 
@@ -63,7 +70,21 @@ public record AcmeSettings(
 
     /** Returns whether the operator runs a private CA, which can also issue certificates for private network names. */
     boolean hasPrivateAuthority() {
-        return authorityRoots.isPresent();
+        return isPrivate(directory, authorityRoots);
+    }
+
+    /** Returns whether the configured CA can issue a certificate for a local name. */
+    public static boolean canOrderLocal(AcmeConfig acme, String host) {
+        boolean dns = acme.dns().isPresent() || acme.dnsHook().isPresent();
+        return isPrivate(acme.directory().orElse(DEFAULT_DIRECTORY), acme.authorityRoots())
+                && WantedCertificates.refusal(host, dns, true).isEmpty();
+    }
+
+    private static boolean isPrivate(URI directory, Optional<Path> authorityRoots) {
+        String host = String.valueOf(directory.getHost()).toLowerCase(Locale.ROOT);
+        return CertificateNames.isLocal(host)
+                || (authorityRoots.isPresent()
+                        && !PUBLIC_AUTHORITY.matcher(host).matches());
     }
 
     /**

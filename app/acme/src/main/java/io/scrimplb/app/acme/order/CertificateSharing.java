@@ -1,5 +1,6 @@
 package io.scrimplb.app.acme.order;
 
+import io.scrimplb.app.core.certificates.SealedBox;
 import io.scrimplb.app.core.peers.Codec;
 import io.scrimplb.app.core.peers.PeerState;
 import io.scrimplb.app.core.peers.PeerView;

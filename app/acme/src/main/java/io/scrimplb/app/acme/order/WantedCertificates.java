@@ -49,15 +49,8 @@ record WantedCertificates(SortedSet<String> hosts, SortedMap<String, Problem> re
 
     private static final Pattern ALL_DIGITS = Pattern.compile("[0-9]+");
 
-    /** Top-level domains for which no CA issues certificates (RFC 6761, 6762, 7686 and 3172). */
+    /** Top-level domains for which no ACME CA issues certificates (RFC 6761, 6762, 7686 and 3172). */
     private static final Set<String> NEVER = Set.of("localhost", "local", "invalid", "onion", "arpa");
-
-    /**
-     * Top-level domains of private networks (RFC 6761, ICANN and common use). Only a private CA issues certificates for
-     * them.
-     */
-    private static final Set<String> PRIVATE =
-            Set.of("test", "example", "internal", "lan", "home", "corp", "intranet", "private");
 
     /**
      * Selects the hosts that need an ACME certificate.
@@ -89,6 +82,10 @@ record WantedCertificates(SortedSet<String> hosts, SortedMap<String, Problem> re
                 continue;
             }
             Optional<Problem> why = refusal(host, dns, privateAuthority);
+            if (why.isPresent() && CertificateNames.isLocal(host)) {
+                // The local CA issues this certificate.
+                continue;
+            }
             if (why.isEmpty() && hosts.size() < MAX_HOSTS) {
                 hosts.add(host);
             } else if (refused.size() < MAX_HOSTS) {
@@ -117,7 +114,8 @@ record WantedCertificates(SortedSet<String> hosts, SortedMap<String, Problem> re
         if (ALL_DIGITS.matcher(last).matches()) {
             return Optional.of(AcmeProblem.ACME_HOST_IS_ADDRESS.about(host));
         }
-        if (NEVER.contains(last) || (!privateAuthority && PRIVATE.contains(last))) {
+        boolean reserved = NEVER.contains(last) && !base.endsWith(".home.arpa");
+        if (reserved || (!privateAuthority && CertificateNames.isLocal(base))) {
             return Optional.of(AcmeProblem.ACME_HOST_PRIVATE.about(host, last));
         }
         if (wildcard && !dns) {

@@ -1,6 +1,6 @@
 package io.scrimplb.app.acme.order;
 
-import io.scrimplb.app.core.certificates.JdkCrypto;
+import io.scrimplb.membership.trust.CertificateWriter;
 import io.scrimplb.membership.trust.DerWriter;
 import io.scrimplb.membership.trust.P256;
 import java.io.ByteArrayInputStream;
@@ -54,7 +54,7 @@ final class SampleAuthority {
         byte[] info = DerWriter.bytesOf(writer -> writer.sequence(certificate -> certificate
                 .explicit(0, version -> version.integer(BigInteger.TWO))
                 .integer(new BigInteger(63, new SecureRandom()).setBit(62))
-                .sequence(algorithm -> algorithm.oid(JdkCrypto.ECDSA_SHA256))
+                .sequence(algorithm -> algorithm.oid(CertificateWriter.ECDSA_SHA256))
                 .encoded(name)
                 .sequence(dates -> dates.utcTime(TIME.format(from)).utcTime(TIME.format(until)))
                 .encoded(name)
@@ -64,7 +64,7 @@ final class SampleAuthority {
                         extensions -> extensions.sequence(list -> list.sequence(
                                         one -> one.oid("2.5.29.17").octetString(names))
                                 .sequence(one -> one.oid("2.5.29.35").octetString(keyIdentifier))))));
-        byte[] der = JdkCrypto.signed(issuer.getPrivate(), info);
+        byte[] der = CertificateWriter.signed(issuer.getPrivate(), info);
         try {
             return (X509Certificate)
                     CertificateFactory.getInstance("X.509").generateCertificate(new ByteArrayInputStream(der));

@@ -3,6 +3,7 @@ package io.scrimplb.app.acme.order;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.scrimplb.app.core.certificates.SealedBox;
 import io.scrimplb.app.core.peers.Codec;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -132,4 +132,15 @@ class WantedCertificatesTest {
         assertThat(wanted.hosts()).hasSize(WantedCertificates.MAX_HOSTS);
         assertThat(wanted.refused()).hasSize(3);
     }
+
+    @Test
+    void localNamesAreOrderedOnlyFromAPrivateAuthorityAndAreNeverAProblem() {
+        Set<String> hosts = Set.of("localhost", "blog.localhost", "nas.lan", "nas.home.arpa", "*.apps.internal");
+
+        assertThat(WantedCertificates.of(hosts, List.of(), Set.of(), true, false))
+                .isEqualTo(WantedCertificates.NONE);
+        WantedCertificates wanted = WantedCertificates.of(hosts, List.of(), Set.of(), false, true);
+        assertThat(wanted.hosts()).containsExactly("nas.home.arpa", "nas.lan");
+        assertThat(wanted.refused()).isEmpty();
+    }
 }

@@ -10,6 +10,7 @@ import io.scrimplb.app.agent.api.LocalApplicationResources.EditRequest;
 import io.scrimplb.app.agent.api.LocalApplicationResources.Removed;
 import io.scrimplb.app.core.api.Confirmation.Preview;
 import io.scrimplb.app.core.api.ReloadResource;
+import io.scrimplb.app.core.certificates.CertificateNames;
 import io.scrimplb.app.core.cli.AdminClient;
 import io.scrimplb.app.core.cli.CommandContext;
 import io.scrimplb.app.core.cli.CommandFailure;
@@ -181,6 +182,12 @@ public record ApplicationCommands(CommandContext context) {
         printNotes(added.effects().takesAway());
         printNotes(added.notes());
         context.hint("It is defined in " + added.definedIn());
+        for (String url : added.urls()) {
+            if (CertificateNames.isLocal(url.replaceFirst("^https?://([^:/]+).*", "$1"))) {
+                context.hint("To set up HTTPS for local names, run 'scrimp ca'");
+                break;
+            }
+        }
     }
 
     /**

@@ -55,6 +55,8 @@ public final class CertificateRegistry {
     /** The certificates most recently passed to the listener. */
     private List<CertificateSpec> shown = List.of();
 
+    private Optional<List<CertificateSpec>> shownLocal = Optional.empty();
+
     private @Nullable CertificateSpec selfSigned;
     private @Nullable Consumer<TlsMaterial> listener;
 
@@ -80,7 +82,8 @@ public final class CertificateRegistry {
     public void replace(CertificateSource origin, List<CertificateEntry> now) {
         synchronized (lock) {
             entries.put(origin, List.copyOf(now));
-            if (!snapshot().certificates().equals(shown)) {
+            TlsMaterial next = snapshot();
+            if (!next.certificates().equals(shown) || !next.local().equals(shownLocal)) {
                 notifyListeners();
             }
         }
@@ -111,7 +114,9 @@ public final class CertificateRegistry {
         List<CertificateStatus> shown = new ArrayList<>();
         synchronized (lock) {
             entries.forEach((origin, list) -> list.forEach(entry -> shown.add(status(origin, entry, now))));
-            if (selfSigned != null && snapshot().certificates().isEmpty()) {
+            if (selfSigned != null
+                    && snapshot().certificates().isEmpty()
+                    && shownLocal.orElse(List.of()).isEmpty()) {
                 shown.add(status(CertificateSource.SELF_SIGNED, CertificateEntry.of(selfSigned), now));
             }
         }
@@ -138,6 +143,7 @@ public final class CertificateRegistry {
     private void notifyListeners() {
         TlsMaterial now = snapshot();
         shown = now.certificates();
+        shownLocal = now.local();
         if (listener != null) {
             listener.accept(now);
         }
@@ -145,8 +151,14 @@ public final class CertificateRegistry {
 
     private TlsMaterial snapshot() {
         List<CertificateSpec> certificates = new ArrayList<>();
-        entries.values().forEach(list -> certificates.addAll(working(list)));
-        return new TlsMaterial(expiredLast(certificates, clock.instant()), challenges, this::selfSigned);
+        certificates.addAll(working(entries.getOrDefault(CertificateSource.FILE, List.of())));
+        certificates.addAll(working(entries.getOrDefault(CertificateSource.ACME, List.of())));
+        List<CertificateEntry> local = entries.get(CertificateSource.LOCAL_CA);
+        return new TlsMaterial(
+                expiredLast(certificates, clock.instant()),
+                local == null ? Optional.empty() : Optional.of(working(local)),
+                challenges,
+                this::selfSigned);
     }
 
     /**
@@ -195,7 +207,7 @@ public final class CertificateRegistry {
                 created = SelfSignedCertificate.make(
                         SELF_SIGNED,
                         "Scrimp LB, self-signed",
-                        "localhost",
+                        "self-signed.invalid",
                         now.minus(SELF_SIGNED_BEFORE),
                         now.plus(SELF_SIGNED_LIFETIME),
                         none -> {});

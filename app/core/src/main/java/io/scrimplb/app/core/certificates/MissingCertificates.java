@@ -71,7 +71,7 @@ public final class MissingCertificates {
         Map<String, Instant> next = new TreeMap<>();
         if (!covered.isEmpty()) {
             for (String host : hosts) {
-                if (!CertificateNames.covers(covered, host)) {
+                if (!CertificateNames.covers(covered, host) && !CertificateNames.isLocal(host)) {
                     next.put(host, gaps.getOrDefault(host, clock.instant()));
                 }
             }

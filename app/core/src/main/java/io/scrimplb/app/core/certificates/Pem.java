@@ -42,7 +42,8 @@ public final class Pem {
         return text.toString();
     }
 
-    private static String block(String label, byte[] der) {
+    /** Writes DER as a block with a label such as {@code CERTIFICATE}. */
+    public static String block(String label, byte[] der) {
         return "-----BEGIN " + label + "-----\n" + LINES.encodeToString(der) + "\n-----END " + label + "-----\n";
     }
 

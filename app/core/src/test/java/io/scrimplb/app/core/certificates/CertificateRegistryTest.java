@@ -125,7 +125,7 @@ class CertificateRegistryTest {
                 .isTrue();
         assertThat(registry.status()).singleElement().satisfies(status -> {
             assertThat(status.origin()).isEqualTo(CertificateSource.SELF_SIGNED);
-            assertThat(status.hosts()).containsExactly("localhost");
+            assertThat(status.hosts()).containsExactly("self-signed.invalid");
             assertThat(status.notAfter()).isAfter(Instant.now());
         });
 

@@ -1,5 +1,6 @@
 package io.scrimplb.app.core.certificates;
 
+import io.scrimplb.membership.trust.CertificateWriter;
 import io.scrimplb.membership.trust.DerWriter;
 import io.scrimplb.membership.trust.P256;
 import java.io.ByteArrayInputStream;
@@ -143,7 +144,7 @@ public final class TestCertificateAuthority {
         byte[] toBeSigned = DerWriter.bytesOf(writer -> writer.sequence(body -> body.explicit(
                         0, version -> version.integer(BigInteger.TWO))
                 .integer(new BigInteger(120, new SecureRandom()).setBit(100))
-                .sequence(algorithm -> algorithm.oid(JdkCrypto.ECDSA_SHA256))
+                .sequence(algorithm -> algorithm.oid(CertificateWriter.ECDSA_SHA256))
                 .encoded(name(issuer))
                 .sequence(validity -> validity.generalizedTime(TIME.format(now.minus(Duration.ofDays(100))))
                         .generalizedTime(TIME.format(now.plus(left))))
@@ -160,7 +161,7 @@ public final class TestCertificateAuthority {
                             }
                         }))));
         try {
-            byte[] der = JdkCrypto.signed(issuerPair.getPrivate(), toBeSigned);
+            byte[] der = CertificateWriter.signed(issuerPair.getPrivate(), toBeSigned);
             return (X509Certificate)
                     CertificateFactory.getInstance("X.509").generateCertificate(new ByteArrayInputStream(der));
         } catch (GeneralSecurityException e) {

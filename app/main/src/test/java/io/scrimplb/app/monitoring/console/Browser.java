@@ -48,6 +48,11 @@ public final class Browser implements AutoCloseable {
 
     /** The same with another limit for each wait, and more arguments for Chromium. */
     public static Browser start(Duration patience, String... arguments) {
+        return start(patience, Map.of(), arguments);
+    }
+
+    /** Starts Chromium with additional environment variables. */
+    public static Browser start(Duration patience, Map<String, String> environment, String... arguments) {
         File chromium = new File("/usr/bin/chromium");
         File chromedriver = new File("/usr/bin/chromedriver");
         if (!chromium.canExecute() || !chromedriver.canExecute()) {
@@ -72,6 +77,7 @@ public final class Browser implements AutoCloseable {
         ChromeDriverService service = new ChromeDriverService.Builder()
                 .usingDriverExecutable(chromedriver)
                 .usingAnyFreePort()
+                .withEnvironment(environment)
                 .withTimeout(patience)
                 .build();
         return new Browser(new ChromeDriver(service, options), patience);

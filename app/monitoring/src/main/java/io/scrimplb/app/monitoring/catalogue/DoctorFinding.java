@@ -212,6 +212,10 @@ public enum DoctorFinding implements ProblemCode {
             "DNS cannot be verified for {domains}, because the load balancers know only their private"
                     + " addresses, not the public ones that the records should point to.",
             "")),
+    DNS_LOCAL_NOT_VERIFIED(unknown(
+            "dns",
+            "This machine cannot resolve {domains}, but local names may be known only to your clients.",
+            "If clients cannot connect, enter {address} in your router's DNS or in their hosts files.")),
     DNS_TIMED_OUT(unknown("dns", "The name servers did not answer in time for some domains.", "")),
     FILE_LIMIT_SUFFICIENT(
             passed("limits", "The limit on open files is {limit}, which is enough for {connections} connections.")),

@@ -1,5 +1,6 @@
 package io.scrimplb.app.monitoring.doctor;
 
+import io.scrimplb.app.core.certificates.CertificateNames;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.model.problem.Problem;
@@ -82,11 +83,12 @@ final class DomainCheck {
             Map<String, List<InetAddress>> found, Set<InetAddress> own, boolean complete) {
         List<String> right = new ArrayList<>();
         List<String> absent = new ArrayList<>();
+        List<String> local = new ArrayList<>();
         List<String> foreign = new ArrayList<>();
         List<String> translated = new ArrayList<>();
         found.forEach((domain, addresses) -> {
             if (addresses.isEmpty()) {
-                absent.add(domain);
+                (CertificateNames.isLocal(domain) ? local : absent).add(domain);
             } else if (own.containsAll(addresses)) {
                 right.add(domain);
             } else {
@@ -113,6 +115,9 @@ final class DomainCheck {
         }
         if (!absent.isEmpty()) {
             findings.add(DoctorFinding.DNS_RECORD_MISSING.of(list(absent), wanted));
+        }
+        if (!local.isEmpty()) {
+            findings.add(DoctorFinding.DNS_LOCAL_NOT_VERIFIED.of(list(local), wanted));
         }
         if (!foreign.isEmpty()) {
             findings.add(DoctorFinding.DNS_POINTS_ELSEWHERE.of(list(foreign), wanted));

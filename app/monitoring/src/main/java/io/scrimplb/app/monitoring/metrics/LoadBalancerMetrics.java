@@ -86,8 +86,9 @@ public final class LoadBalancerMetrics {
         Instant now = Instant.now();
         for (CertificateStatus status : certificates) {
             if (status.notAfter() != null) {
-                String label =
-                        status.origin() == CertificateSource.ACME ? CertificateSource.ACME.label() : status.name();
+                String label = status.origin() == CertificateSource.FILE
+                        ? status.name()
+                        : status.origin().label();
                 all.merge(label, Duration.between(now, status.notAfter()).toMillis() / 1e3, Math::min);
             }
         }

@@ -9,7 +9,7 @@ import {
 } from './ui.js';
 
 const ROWS = 100;
-const SOURCES = { acme: 'Automatic', file: 'File', 'self-signed': 'Self-signed' };
+const SOURCES = { acme: 'Automatic', file: 'File', 'local-ca': 'Local CA', 'self-signed': 'Self-signed' };
 
 /** A page's table. rows takes them from the answer, and more says what is not shown. */
 const List = ({ id, resource, rows, more, ...table }) => html`

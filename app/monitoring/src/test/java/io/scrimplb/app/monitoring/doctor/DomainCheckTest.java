@@ -28,6 +28,11 @@ class DomainCheckTest {
     }
 
     @Test
+    void aLocalNameNeedNotResolveOnTheLoadBalancer() throws Exception {
+        assertThat(check(PUBLIC, "nas.lan")).extracting(Problem::severity).containsExactly(Problem.Severity.UNKNOWN);
+    }
+
+    @Test
     void proposesAnIpv6AddressWithoutItsInterface() throws Exception {
         assertThat(check("2001:db8::7%1", "new.example.com"))
                 .singleElement()

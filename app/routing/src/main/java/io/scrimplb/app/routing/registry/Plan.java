@@ -62,6 +62,9 @@ public final class Plan {
         routes = AssignedRoutes.assign(applications, policy, previous == null ? null : previous.routes);
         decisions = OperatorDecisions.of(policy.operator().shared(), sources, now.wall());
         SpecDerivation derivation = new SpecDerivation(policy.operator(), routes, applications, finder);
+        if (policy.material().local().isPresent()) {
+            derivation.addLocalHttps(applications.claims());
+        }
         applicationPlanner = new ApplicationPlanner(sources, policy, decisions, derivation.listeners(), now);
         List<ApplicationPlanner.Planned> memo = previous == null
                 ? List.of()

@@ -1,5 +1,6 @@
 package io.scrimplb.app.routing.registry;
 
+import io.scrimplb.app.core.certificates.CertificateNames;
 import io.scrimplb.app.core.certificates.TlsMaterial;
 import io.scrimplb.app.core.config.RoutingHints;
 import io.scrimplb.app.model.application.AuthSpec;
@@ -102,6 +103,16 @@ final class SpecDerivation {
         }
     }
 
+    /** Serves local names over HTTPS as well, if the default port is unencrypted. Call it once the local CA exists. */
+    void addLocalHttps(ClaimTable claims) {
+        List<RouteSpec> added = new LocalHttpsRoutes(policy.claims(), assignment, claims).derive();
+        if (!added.isEmpty()) {
+            int port = policy.claims().tls().httpsPort();
+            listeners.put(ListenPort.tcp(port), httpListener(port, true));
+            routes.addAll(added);
+        }
+    }
+
     Map<ListenPort, ListenerSpec> listeners() {
         return listeners;
     }
@@ -122,7 +133,8 @@ final class SpecDerivation {
         if (tls.http3() && encryptedListeners(listeners.values()).isEmpty()) {
             problems.add(RegistryProblem.HTTP3_NEEDS_HTTPS.of().withCause(whyHttpsIsOff()));
         }
-        List<CertificateSpec> certificates = certificates(material);
+        List<CertificateSpec> certificates = new ArrayList<>(certificates(material));
+        certificates.addAll(material.local().orElse(List.of()));
         return new ProxySpec(
                 0,
                 List.copyOf(listeners.values()),
@@ -170,7 +182,7 @@ final class SpecDerivation {
         }
     }
 
-    /** Returns the available certificates, or a self-signed certificate if there are none. */
+    /** Returns the certificates from files and ACME, or a self-signed certificate if there are none. */
     private List<CertificateSpec> certificates(TlsMaterial material) {
 
         Set<String> encrypted = encryptedListeners(listeners.values());
@@ -181,6 +193,7 @@ final class SpecDerivation {
                 ? RegistryProblem.CERTIFICATE_NOT_READY
                 : RegistryProblem.CERTIFICATE_NOT_CONFIGURED;
         routes.stream()
+                .filter(route -> !CertificateNames.isLocal(route.host()))
                 .map(RouteSpec::listener)
                 .filter(encrypted::contains)
                 .distinct()

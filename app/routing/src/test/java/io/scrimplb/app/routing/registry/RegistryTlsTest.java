@@ -213,7 +213,7 @@ class RegistryTlsTest {
     @Test
     void aListenerOn443WithoutACertificateGetsASelfSignedOneAndAWarning() {
         cluster.registry.material(board.material());
-        cluster.backend("web", httpAt(443, "blog", "a.test"));
+        cluster.backend("web", httpAt(443, "blog", "a.example.com"));
         assertThat(listeners()).containsExactly("443 https", "8080 http");
         assertThat(cluster.registry.spec().tls().certificates())
                 .extracting(CertificateSpec::name)
@@ -228,7 +228,7 @@ class RegistryTlsTest {
     void untilTheFirstCertificateArrivesTheSelfSignedOneServes() {
         cluster.registry.policy(policy(ON, 443));
         cluster.registry.material(board.material());
-        cluster.backend("web", http("blog", "a.test"));
+        cluster.backend("web", http("blog", "a.example.com"));
         assertThat(listeners()).containsExactly("80 http to 443", "443 https");
         assertThat(cluster.problems()).singleElement().asString().contains("No certificate can be used yet");
         assertThat(cluster.registry.status().problems())
@@ -453,5 +453,40 @@ class RegistryTlsTest {
         cluster.leave("shop");
         cluster.limited("shop", named, http("shop", "shop.example.com"));
         assertThat(cluster.routes()).contains("443 shop.example.com / shop");
+    }
+
+    private void createLocalCa() {
+        board.replace(CertificateSource.LOCAL_CA, List.of());
+        cluster.registry.material(board.material());
+    }
+
+    @Test
+    void theLocalCaAddsHttpsOnlyForTheOperatorsLocalNames() {
+        cluster.backend("web", http("nas", "nas.lan", "nas.example.com", "nas.milan"));
+        cluster.limited(
+                "guest", new Claims(List.of("guest.lan"), List.of(PortRange.of(8080))), http("guest", "guest.lan"));
+        assertThat(listeners()).containsExactly("8080 http");
+
+        createLocalCa();
+        assertThat(listeners()).containsExactly("443 https", "8080 http");
+        assertThat(cluster.registry.plan().certificateHosts()).containsOnlyKeys("nas.lan");
+        assertThat(cluster.problems()).isEmpty();
+
+        cluster.registry.policy(
+                policy(new ListenerTlsPolicy(false, Set.of(443), OptionalInt.empty(), 443, true, false), 8080));
+        assertThat(listeners()).containsExactly("8080 http");
+    }
+
+    @Test
+    void localHttpsLeavesOutAHostOfTheHttpsPortAndTheWildcardsAboveIt() {
+        createLocalCa();
+        cluster.backend(
+                "web",
+                http("all", "*.apps.lan", "a.apps.lan", "nas.lan"),
+                application("api", ApplicationProtocol.HTTP, 443, List.of("/api"), "a.apps.lan"));
+
+        assertThat(cluster.routes())
+                .filteredOn(route -> route.startsWith("443 "))
+                .containsExactlyInAnyOrder("443 a.apps.lan /api api", "443 nas.lan / all");
     }
 }

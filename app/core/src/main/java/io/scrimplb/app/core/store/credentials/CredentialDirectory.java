@@ -257,7 +257,7 @@ public final class CredentialDirectory {
      * Returns whether a connected member's credential is still valid. A credential becomes invalid when it is revoked
      * or its signing secret is retired. Always true in a cluster without a secret.
      */
-    boolean isCurrent(Member member) {
+    public boolean isCurrent(Member member) {
         return cluster.get()
                 .trust()
                 .map(port -> port.proofOf(member)

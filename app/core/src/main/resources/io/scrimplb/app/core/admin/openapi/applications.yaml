@@ -236,6 +236,23 @@ paths:
                 properties:
                   message: {type: string}
         default: {$ref: "#/components/responses/Error"}
+  /api/v1/local-ca:
+    post:
+      summary: Get the root certificate for local names in order to trust it. The root is created if there is none
+      parameters:
+        - {name: replace, in: query, description: Discard the root and create a new one, schema: {type: boolean}}
+      responses:
+        "200":
+          description: The root certificate, without its key
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [certificate, fingerprint]
+                properties:
+                  certificate: {type: string, description: The certificate as Base64-encoded DER}
+                  fingerprint: {type: string, description: The certificate's SHA-256 hash in hexadecimal}
+        default: {$ref: "#/components/responses/Error"}
   /api/v1/seeds:
     get:
       summary: Where each load balancer publishes its address

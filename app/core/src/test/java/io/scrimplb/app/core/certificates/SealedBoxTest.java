@@ -1,4 +1,4 @@
-package io.scrimplb.app.acme.order;
+package io.scrimplb.app.core.certificates;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;

@@ -1,6 +1,5 @@
-package io.scrimplb.app.acme.order;
+package io.scrimplb.app.core.certificates;
 
-import io.scrimplb.app.core.certificates.JdkCrypto;
 import io.scrimplb.membership.trust.P256;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -26,7 +25,7 @@ import javax.crypto.spec.SecretKeySpec;
  * <p>Each process generates its own key pair. Public keys are exchanged over the cluster connections, which are
  * authenticated only if the cluster has a secret. Without a secret, any member could pose as a load balancer.
  */
-final class SealedBox {
+public final class SealedBox {
     private static final int TAG_BITS = 128;
     private static final int IV_BYTES = 12;
     private static final String SUITE = "scrimp-acme-1";
@@ -34,12 +33,12 @@ final class SealedBox {
     private final KeyPair pair = P256.generate();
 
     /** Returns this recipient's public key as a Base64-encoded SubjectPublicKeyInfo. */
-    String publicKey() {
+    public String publicKey() {
         return Base64.getEncoder().encodeToString(pair.getPublic().getEncoded());
     }
 
     /** @throws GeneralSecurityException if the text is not a P-256 public key */
-    static PublicKey publicKey(String text) throws GeneralSecurityException {
+    public static PublicKey publicKey(String text) throws GeneralSecurityException {
         try {
             PublicKey key = KeyFactory.getInstance("EC")
                     .generatePublic(new X509EncodedKeySpec(Base64.getDecoder().decode(text)));
@@ -58,7 +57,7 @@ final class SealedBox {
      * @param context a label that says what the text is, such as a certificate's host. Decryption fails unless the same
      *     label is passed to {@link #open}
      */
-    static String seal(PublicKey reader, String context, String text) {
+    public static String seal(PublicKey reader, String context, String text) {
         try {
             KeyPair fresh = P256.generate();
             byte[] from = fresh.getPublic().getEncoded();
@@ -79,7 +78,7 @@ final class SealedBox {
      * @throws GeneralSecurityException if the text was encrypted with another key or {@code context}, or was tampered
      *     with
      */
-    String open(String context, String sealed) throws GeneralSecurityException {
+    public String open(String context, String sealed) throws GeneralSecurityException {
         byte[] bytes;
         try {
             bytes = Base64.getDecoder().decode(sealed);

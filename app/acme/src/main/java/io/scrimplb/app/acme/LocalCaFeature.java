@@ -1,0 +1,154 @@
+package io.scrimplb.app.acme;
+
+import io.scrimplb.app.acme.config.AcmeConfig;
+import io.scrimplb.app.acme.local.LocalCa;
+import io.scrimplb.app.acme.order.AcmeSettings;
+import io.scrimplb.app.core.admin.Access;
+import io.scrimplb.app.core.admin.AdminRequest;
+import io.scrimplb.app.core.admin.Reply;
+import io.scrimplb.app.core.admin.Resource;
+import io.scrimplb.app.core.certificates.CertificateNames;
+import io.scrimplb.app.core.config.LoadBalancerConfig;
+import io.scrimplb.app.core.feature.Feature;
+import io.scrimplb.app.core.feature.FeatureContext;
+import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.routing.balancer.BalancerCore;
+import io.scrimplb.app.routing.balancer.BalancerExtension;
+import io.scrimplb.membership.Claims;
+import io.scrimplb.proxy.spec.CertificateSpec;
+import io.scrimplb.proxy.spec.ProxySpec;
+import io.scrimplb.proxy.spec.SpecProblem;
+import java.nio.file.Files;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides which hosts use the {@link LocalCa}, and starts it when a host, an operator or another load balancer first
+ * needs it. No threads are started or classes loaded before then. Thread-safe.
+ */
+final class LocalCaFeature implements Feature, BalancerExtension {
+    private static final int REPLY_SECONDS = 9;
+
+    private final BalancerCore balancer;
+
+    /** The settings at startup, because changes to the acme section need a restart. */
+    private final LoadBalancerConfig started;
+
+    private final AtomicReference<@Nullable LocalCa> running = new AtomicReference<>();
+    private volatile boolean closed;
+
+    LocalCaFeature(BalancerCore balancer) {
+        this.balancer = balancer;
+        this.started = balancer.settings();
+    }
+
+    @Override
+    public void open(FeatureContext context) {
+        if (Files.exists(balancer.files().path(LocalCa.FILE))) {
+            LocalCa ca = create();
+            ca.restore(this::select);
+            activate(ca);
+        }
+        balancer.peers().onDemand(LocalCa.HELLO_TOPIC, this::authority);
+        context.addResources(List.of(new Resource("POST", LocalCa.RESOURCE, Access.OPERATE, this::publish)));
+    }
+
+    private LocalCa create() {
+        return new LocalCa(
+                balancer.peers(),
+                balancer.roster(),
+                balancer.files(),
+                peer -> balancer.cluster().membership().isPresent()
+                        && balancer.access().directory().isCurrent(peer),
+                balancer.certificates(),
+                Worker.named("local-ca"),
+                balancer.clock());
+    }
+
+    /** Starts the CA, unless another thread was faster. It takes no lock, because the cluster's thread calls it. */
+    private void activate(LocalCa ca) {
+        if (running.compareAndSet(null, ca) && !closed) {
+            balancer.context().addProblems(ca::problems);
+            ca.open();
+        }
+    }
+
+    private LocalCa authority() {
+        if (running.get() == null) {
+            activate(create());
+        }
+        return Objects.requireNonNull(running.get());
+    }
+
+    private Reply publish(AdminRequest request) {
+        String replace = request.parameter("replace").orElse("false");
+        if (!List.of("true", "false").contains(replace)) {
+            return Reply.text(400, "replace must be true or false");
+        }
+        return authority()
+                .publish(Boolean.parseBoolean(replace))
+                .completeOnTimeout(
+                        Reply.text(503, "the root has not been saved yet; try again"), REPLY_SECONDS, TimeUnit.SECONDS)
+                .join();
+    }
+
+    @Override
+    public void certificateHostsChanged(Map<String, Claims> now) {
+        update(now.keySet());
+    }
+
+    /** A new spec may have other certificate files, and therefore leave other hosts to the local CA. */
+    @Override
+    public void applied(ProxySpec spec, List<SpecProblem> problems) {
+        update(balancer.registry().plan().certificateHosts().keySet());
+    }
+
+    private void update(Set<String> hosts) {
+        Set<String> selected = select(hosts);
+        if (!selected.isEmpty() || running.get() != null) {
+            authority().setHosts(selected);
+        }
+    }
+
+    /** Returns the local names for which neither a certificate file nor a private ACME CA is responsible. */
+    private Set<String> select(Set<String> candidates) {
+        boolean ordering = balancer.config().tls().ordersCertificates();
+        Set<String> local = new HashSet<>();
+        for (String host : candidates) {
+            if (CertificateNames.isLocal(host)
+                    && !(ordering && AcmeSettings.canOrderLocal(AcmeConfig.of(started), host))) {
+                local.add(host);
+            }
+        }
+        if (!local.isEmpty()) {
+            Set<String> covered = new HashSet<>();
+            for (CertificateSpec certificate :
+                    balancer.certificates().material().certificates()) {
+                covered.addAll(CertificateNames.hosts(certificate.chain().get(0)));
+            }
+            local.removeIf(host -> CertificateNames.covers(covered, host));
+        }
+        return local;
+    }
+
+    @Override
+    public List<String> certificatesNotReady() {
+        LocalCa ca = running.get();
+        return ca != null && ca.isIssuing() ? List.of("the certificates for local names are being issued") : List.of();
+    }
+
+    @Override
+    public void close() {
+        closed = true;
+        LocalCa ca = running.get();
+        if (ca != null) {
+            ca.close();
+        }
+    }
+}
