@@ -10,7 +10,8 @@
  * {"v":1,"type":"note","topic":"acme","content":["…"]}
  * {"v":1,"type":"report","problems":["…"]}
  * {"v":1,"type":"condition","sequence":12,"drain":{"number":3,"applications":["blog"]},"not-ready":["shop"],
- *  "load":{"cpu":0.25,"cores":4,"memory-used-bytes":2147483648,"memory-bytes":8589934592}}
+ *  "load":{"cpu":0.25,"cores":4,"memory-used-bytes":2147483648,"memory-bytes":8589934592,
+ *          "network":{"received-bytes":52000,"sent-bytes":917000}}}
  * {"v":1,"type":"progress","number":3,"in-flight":{"blog":3}}
  * }</pre>
  *

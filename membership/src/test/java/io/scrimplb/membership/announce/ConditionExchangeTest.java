@@ -281,7 +281,8 @@ class ConditionExchangeTest {
     }
 
     private static BackendCondition busy(double cpu) {
-        return new BackendCondition(Optional.empty(), Set.of(), Optional.of(new HostLoad(cpu, 2, 500, 1_000)));
+        return new BackendCondition(
+                Optional.empty(), Set.of(), Optional.of(new HostLoad(cpu, 2, 500, 1_000, Optional.empty())));
     }
 
     private static ClusterView view(Member self, Member... members) {

@@ -98,7 +98,7 @@ class FactsAndReportsTest extends ClusterTest {
         BackendCondition draining = new BackendCondition(
                 Optional.of(new DrainRequest(7, false, Set.of("blog"), Map.of())),
                 Set.of("shop"),
-                Optional.of(new HostLoad(0.5, 2, 1_000, 4_000)));
+                Optional.of(new HostLoad(0.5, 2, 1_000, 4_000, Optional.empty())));
 
         web.membership().announce(announcement(1, "blog", "shop"));
         web.membership().condition(draining);

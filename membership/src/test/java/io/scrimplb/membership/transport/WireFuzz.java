@@ -89,7 +89,12 @@ public final class WireFuzz {
                         new BackendCondition(
                                 Optional.of(new DrainRequest(7, true, Set.of("blog"), Map.of())),
                                 Set.of("shop"),
-                                Optional.of(new HostLoad(0.25, 4, 1L << 31, 1L << 33)))),
+                                Optional.of(new HostLoad(
+                                        0.25,
+                                        4,
+                                        1L << 31,
+                                        1L << 33,
+                                        Optional.of(new HostLoad.Traffic(7, Long.MAX_VALUE)))))),
                 new WireMessage.Progress(new DrainProgress(3, Map.of("blog", 2), Set.of("blog"), List.of(), Map.of())),
                 new WireMessage.PeerMessage("acme", "{}"))) {
             seeds.add(CODEC.encode(message));

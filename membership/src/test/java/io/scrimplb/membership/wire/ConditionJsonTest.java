@@ -25,7 +25,8 @@ class ConditionJsonTest {
     private final WireCodec codec = new WireCodec();
 
     static List<WireMessage> messages() {
-        HostLoad load = new HostLoad(1 / 3.0, 64, 0, Long.MAX_VALUE);
+        HostLoad load =
+                new HostLoad(1 / 3.0, 64, 0, Long.MAX_VALUE, Optional.of(new HostLoad.Traffic(7, Long.MAX_VALUE)));
         return List.of(
                 new WireMessage.Condition(1, new BackendCondition(Optional.empty(), Set.of(), Optional.empty())),
                 new WireMessage.Condition(
@@ -92,7 +93,8 @@ class ConditionJsonTest {
                 new BackendCondition(
                         Optional.of(new DrainRequest(7, true, names, Map.of())),
                         names,
-                        Optional.of(new HostLoad(0.1, 1, 1, 1)))));
+                        Optional.of(
+                                new HostLoad(0.1, 1, 1, 1, Optional.of(new HostLoad.Traffic(7, Long.MAX_VALUE)))))));
 
         assertThat(bytes).hasSizeLessThan(WireLimits.TOKEN_MESSAGE_BYTES);
     }
@@ -129,6 +131,8 @@ class ConditionJsonTest {
                 "\"type\":\"condition\",\"sequence\":1,\"drain\":{\"number\":1,\"applications\":[1]}",
                 "\"type\":\"condition\",\"sequence\":1,\"not-ready\":[\"a b\"]",
                 "\"type\":\"condition\",\"sequence\":1,\"load\":7",
+                "\"type\":\"condition\",\"sequence\":1,\"load\":{\"cpu\":0,\"cores\":1,\"memory-used-bytes\":1,\"memory-bytes\":1,\"network\":{\"received-bytes\":1,\"sent-bytes\":-1}}",
+                "\"type\":\"condition\",\"sequence\":1,\"load\":{\"cpu\":0,\"cores\":1,\"memory-used-bytes\":1,\"memory-bytes\":1,\"network\":{\"received-bytes\":1,\"sent-bytes\":1e999}}",
                 "\"type\":\"condition\",\"sequence\":1,\"load\":{\"cpu\":1.1,\"cores\":1,\"memory-used-bytes\":1,\"memory-bytes\":1}",
                 "\"type\":\"condition\",\"sequence\":1,\"load\":{\"cpu\":1e999,\"cores\":1,\"memory-used-bytes\":1,\"memory-bytes\":1}",
                 "\"type\":\"condition\",\"sequence\":1,\"load\":{\"cpu\":0,\"cores\":0,\"memory-used-bytes\":1,\"memory-bytes\":1}",

@@ -34,6 +34,7 @@ import io.scrimplb.app.monitoring.doctor.LoadBalancerChecks;
 import io.scrimplb.app.monitoring.doctor.PeerProbe;
 import io.scrimplb.app.monitoring.doctor.SeedCheck;
 import io.scrimplb.app.monitoring.metrics.LoadBalancerMetrics;
+import io.scrimplb.app.monitoring.metrics.MachineCollector;
 import io.scrimplb.app.monitoring.report.ConfigurationChanges;
 import io.scrimplb.app.monitoring.report.EventFeed;
 import io.scrimplb.app.monitoring.report.EventLog;
@@ -199,6 +200,8 @@ public final class MonitoringModule implements FeatureModule {
         Metrics metrics = balancer.metrics();
         ProxyEngine proxy = balancer.proxy();
         LoadBalancerMetrics.traffic(metrics, proxy.traffic(), balancer::label);
+        metrics.bind(meters -> MachineCollector.register(
+                meters, () -> balancer.routing().registry().members(), balancer.conditions()::hostLoad));
         LoadBalancerMetrics.memory(metrics, proxy.memory());
         metrics.gauge(AppMetrics.TUNNELS, proxy.tunnels()::count);
         LoadBalancerMetrics.certificates(metrics, balancer.certificates()::status);

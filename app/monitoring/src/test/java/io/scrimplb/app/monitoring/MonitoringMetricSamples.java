@@ -6,6 +6,11 @@ import io.scrimplb.app.core.metrics.MetricSamples;
 import io.scrimplb.app.core.metrics.Metrics;
 import io.scrimplb.app.monitoring.metrics.FakeTraffic;
 import io.scrimplb.app.monitoring.metrics.LoadBalancerMetrics;
+import io.scrimplb.app.monitoring.metrics.MachineCollector;
+import io.scrimplb.app.routing.registry.MemberStatus;
+import io.scrimplb.membership.Claims;
+import io.scrimplb.membership.HostLoad;
+import io.scrimplb.membership.Role;
 import io.scrimplb.proxy.telemetry.ApplicationCounters;
 import io.scrimplb.proxy.telemetry.DropReason;
 import io.scrimplb.proxy.telemetry.EndpointCounters;
@@ -16,10 +21,12 @@ import io.scrimplb.proxy.telemetry.ListenerCounters;
 import io.scrimplb.proxy.telemetry.RequestCounters;
 import io.scrimplb.proxy.telemetry.UpstreamCondition;
 import io.scrimplb.proxy.transport.MemoryBudget;
+import java.net.InetSocketAddress;
 import java.time.Instant;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.UnaryOperator;
 
 public final class MonitoringMetricSamples implements MetricSamples {
@@ -59,6 +66,17 @@ public final class MonitoringMetricSamples implements MetricSamples {
                 "chain.pem", CertificateSource.FILE, List.of(), Instant.EPOCH, Instant.now(), null, null);
         LoadBalancerMetrics.certificates(metrics, () -> List.of(certificate));
         LoadBalancerMetrics.maintenance(metrics, () -> List.of("blog"));
+        MemberStatus member = new MemberStatus(
+                "1",
+                "web-1",
+                "web",
+                Role.BACKEND,
+                new InetSocketAddress("10.0.0.3", 1),
+                MemberStatus.Condition.CONFIRMED,
+                false,
+                Claims.UNLIMITED);
+        HostLoad load = new HostLoad(0.5, 2, 1, 2, Optional.of(new HostLoad.Traffic(1, 2)));
+        metrics.bind(meters -> MachineCollector.register(meters, () -> List.of(member), id -> Optional.of(load)));
         metrics.gauge(MonitoringModule.LEASES, () -> 1);
         LoadBalancerMetrics.memory(metrics, new MemoryBudget(1));
     }

@@ -24,6 +24,11 @@ public enum FleetProblem implements ProblemCode {
                     + " the Internet cannot connect to that address.",
             "On the load balancer that has this address, set dns.public-addresses, or set"
                     + " dns.hand-out to false to leave it out of DNS.")),
+    DNS_REGION_NOT_SERVED(warning(
+            "dns",
+            "{machine} knows no load balancer for a region",
+            "No load balancer is ready in the region {region}, so DNS sends its clients to other load balancers.",
+            "Start a load balancer whose dns.region has this name, or remove the region from dns.client-networks.")),
     DNS_PORT_NOT_BOUND(warning(
             "dns",
             "{machine} cannot answer DNS queries",

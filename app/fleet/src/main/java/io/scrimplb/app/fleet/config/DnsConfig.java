@@ -3,10 +3,12 @@ package io.scrimplb.app.fleet.config;
 import io.scrimplb.app.core.config.DnsProvider;
 import io.scrimplb.app.core.config.LoadBalancerConfig;
 import io.scrimplb.app.core.config.RoutingHints;
+import io.scrimplb.membership.AddressRange;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -15,6 +17,7 @@ import java.util.Optional;
  * @param handOut whether this load balancer's addresses are included in DNS answers
  * @param publicAddresses the addresses to publish; empty to use the cluster address
  * @param weight this load balancer's relative weight in DNS answers, before adjusting for load; from 1 to 1000
+ * @param region the region whose clients should prefer this load balancer
  * @param ttl how long resolvers may cache an answer; at least 1 s
  * @param maxStopWait the maximum time that a stopping load balancer keeps serving after its removal from DNS
  * @param server the settings of the built-in name server, if enabled
@@ -24,6 +27,7 @@ public record DnsConfig(
         boolean handOut,
         List<InetAddress> publicAddresses,
         int weight,
+        Optional<String> region,
         Duration ttl,
         Duration maxStopWait,
         Optional<Server> server,
@@ -33,8 +37,8 @@ public record DnsConfig(
      * The defaults for a load balancer without a {@code dns} section. Such a load balancer runs no name server. Its
      * address still appears in the DNS answers of other load balancers.
      */
-    public static final DnsConfig NONE =
-            new DnsConfig(true, List.of(), 100, Duration.ZERO, Duration.ZERO, Optional.empty(), Optional.empty());
+    public static final DnsConfig NONE = new DnsConfig(
+            true, List.of(), 100, Optional.empty(), Duration.ZERO, Duration.ZERO, Optional.empty(), Optional.empty());
 
     public DnsConfig {
         publicAddresses = List.copyOf(publicAddresses);
@@ -63,6 +67,7 @@ public record DnsConfig(
      * @param nameServers the zone's name servers. If the list is empty, {@code ns.ZONE} is used
      * @param addressesPerAnswer the maximum number of addresses in an answer, from 1 to 12
      * @param rateLimit the maximum number of UDP responses per second to one network; 0 for no limit
+     * @param clientRegions the region of each client network; networks may be nested
      */
     public record Server(
             InetSocketAddress address,
@@ -72,7 +77,8 @@ public record DnsConfig(
             List<NameServer> nameServers,
             Policy policy,
             int addressesPerAnswer,
-            int rateLimit) {}
+            int rateLimit,
+            Map<AddressRange, String> clientRegions) {}
 
     /**
      * A DNS record that the operator has configured in {@code dns.records}.

@@ -14,17 +14,22 @@ import io.scrimplb.app.model.schema.NetworkTypes;
 import io.scrimplb.app.model.schema.ProblemList;
 import io.scrimplb.app.model.schema.ScalarTypes;
 import io.scrimplb.app.model.schema.ValueType.ListType;
+import io.scrimplb.app.model.schema.ValueType.MapType;
 import io.scrimplb.app.model.schema.ValueType.ObjectType;
 import io.scrimplb.app.model.schema.ValueType.ScalarType;
 import io.scrimplb.app.model.schema.Values;
+import io.scrimplb.membership.AddressRange;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /** Declares and validates the {@code dns} section of the configuration. */
@@ -33,6 +38,11 @@ public final class DnsSchema implements ConfigSection {
     private static final int MAX_ZONE_CHARACTERS = 240;
 
     private static final int MAX_PUBLIC_ADDRESSES = 8;
+
+    private static final int MAX_REGIONS = 64;
+
+    /** Maximum number of client networks in all regions together. Each takes a few hundred bytes of heap. */
+    private static final int MAX_CLIENT_NETWORKS = 10_000;
 
     static final ScalarType<InetAddress> REACHABLE = new ScalarType<>("address", text -> {
         InetAddress address = NetworkTypes.ADDRESS.parse(text);
@@ -106,6 +116,17 @@ public final class DnsSchema implements ConfigSection {
                     ScalarTypes.integer(1, 1000),
                     "Relative capacity of this load balancer, used by the 'weighted' policy.")
             .defaultsTo("100");
+    static final Key<String> REGION = Key.of(
+            "region",
+            ScalarTypes.NAME,
+            "Region or data center of this load balancer, such as europe. The name servers send it the clients"
+                    + " that their 'client-networks' list under this name.");
+    static final Key<Map<String, List<AddressRange>>> CLIENT_NETWORKS = Key.of(
+            "client-networks",
+            new MapType<>(
+                    "regions and their networks", ScalarTypes.NAME, new ListType<>("networks", NetworkTypes.NETWORK)),
+            "Client networks by region. A client gets the load balancers of the region with the longest matching prefix"
+                    + " that has one ready, or else all load balancers. Configure the same networks on all name servers.");
 
     private static final Key<Provider> PROVIDER =
             DnsProviderSchema.providerKey(Provider.BUILT_IN, "DNS provider through which the records are updated.");
@@ -133,6 +154,8 @@ public final class DnsSchema implements ConfigSection {
                     HAND_OUT,
                     PUBLIC_ADDRESSES,
                     WEIGHT,
+                    REGION,
+                    CLIENT_NETWORKS,
                     UPDATE),
             "Publishes the addresses of healthy load balancers in DNS. Changing these settings requires a restart.");
 
@@ -182,6 +205,37 @@ public final class DnsSchema implements ConfigSection {
             checkRecords(dns, zone, problems);
         });
         dns.find(UPDATE).ifPresent(update -> DnsProviderSchema.check(update, PROVIDER, problems));
+        checkClientNetworks(dns, problems);
+    }
+
+    private static void checkClientNetworks(Values dns, ProblemList problems) {
+        Map<String, List<AddressRange>> regions = dns.find(CLIENT_NETWORKS).orElse(Map.of());
+        if (!regions.isEmpty() && !dns.has(ADDRESS)) {
+            problems.add(
+                    dns,
+                    CLIENT_NETWORKS,
+                    "has no effect unless 'address' is set; set it on the load balancers that answer DNS queries");
+        }
+        if (regions.size() > MAX_REGIONS) {
+            problems.add(dns, CLIENT_NETWORKS, "has more than " + MAX_REGIONS + " regions");
+        }
+        Map<AddressRange, String> seen = new HashMap<>();
+        for (Map.Entry<String, List<AddressRange>> region : new TreeMap<>(regions).entrySet()) {
+            for (AddressRange network : region.getValue()) {
+                String other = seen.put(network, region.getKey());
+                if (other != null && !other.equals(region.getKey())) {
+                    problems.add(
+                            dns,
+                            CLIENT_NETWORKS,
+                            "lists " + network + " under both " + other + " and " + region.getKey()
+                                    + "; remove it from one of these regions");
+                    return;
+                }
+            }
+        }
+        if (seen.size() > MAX_CLIENT_NETWORKS) {
+            problems.add(dns, CLIENT_NETWORKS, "has more than " + MAX_CLIENT_NETWORKS + " networks");
+        }
     }
 
     private static void checkNames(Values dns, String zone, ProblemList problems) {
@@ -231,6 +285,7 @@ public final class DnsSchema implements ConfigSection {
                 dns.need(HAND_OUT),
                 dns.need(PUBLIC_ADDRESSES),
                 dns.need(WEIGHT),
+                dns.find(REGION),
                 dns.need(TTL),
                 dns.need(MAX_STOP_WAIT),
                 dns.find(ADDRESS).map(address -> server(dns, address)),
@@ -243,6 +298,10 @@ public final class DnsSchema implements ConfigSection {
 
     private static DnsConfig.Server server(Values dns, InetSocketAddress address) {
         DnsConfig.Policy policy = dns.need(POLICY);
+        Map<AddressRange, String> clientRegions = new HashMap<>();
+        dns.find(CLIENT_NETWORKS)
+                .orElse(Map.of())
+                .forEach((region, networks) -> networks.forEach(network -> clientRegions.put(network, region)));
         return new DnsConfig.Server(
                 address,
                 dns.need(ZONE),
@@ -257,6 +316,7 @@ public final class DnsSchema implements ConfigSection {
                 // Return a single address per answer with the weighted policy. Resolvers shuffle the addresses in an
                 // answer, so ordering several addresses by weight would have no effect.
                 policy == DnsConfig.Policy.WEIGHTED ? 1 : 4,
-                dns.need(RATE_LIMIT));
+                dns.need(RATE_LIMIT),
+                Collections.unmodifiableMap(clientRegions));
     }
 }

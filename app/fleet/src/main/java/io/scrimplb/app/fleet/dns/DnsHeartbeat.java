@@ -7,6 +7,7 @@ import io.scrimplb.seed.io.JsonBinding.SkipInvalid;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
@@ -20,6 +21,7 @@ import java.util.stream.Collectors;
  * @param stopWaitMillis how long a stopping load balancer should keep serving clients that have cached its address
  * @param leftOut maps a load balancer's ID to how long it must stay unlisted, in milliseconds
  * @param challenges maps the value of each ACME TXT record to the record's name
+ * @param region the sender's {@code dns.region}
  */
 record DnsHeartbeat(
         @SkipInvalid List<InetAddress> addresses,
@@ -28,11 +30,13 @@ record DnsHeartbeat(
         Duty duty,
         long stopWaitMillis,
         Map<String, Long> leftOut,
-        Map<String, String> challenges) {
+        Map<String, String> challenges,
+        Optional<String> region) {
     static final int MAX_WEIGHT = 100_000;
     static final int MAX_ADDRESSES = 8;
     static final int MAX_LEFT_OUT = 500;
     static final int MAX_CHALLENGES = 64;
+    static final int MAX_REGION_CHARACTERS = 64;
     /** Limit for {@link #stopWaitMillis} and for the times in {@link #leftOut}. */
     static final long MAX_MILLIS = 600_000;
 
@@ -56,6 +60,7 @@ record DnsHeartbeat(
     DnsHeartbeat {
         addresses = addresses.stream().limit(MAX_ADDRESSES).toList();
         weight = Math.max(1, Math.min(weight, MAX_WEIGHT));
+        region = region.filter(name -> name.length() <= MAX_REGION_CHARACTERS);
         stopWaitMillis = clampMillis(stopWaitMillis);
         leftOut = leftOut.entrySet().stream()
                 .limit(MAX_LEFT_OUT)
@@ -66,7 +71,7 @@ record DnsHeartbeat(
     }
 
     DnsHeartbeat withStopWait(long millis) {
-        return new DnsHeartbeat(addresses, weight, replaced, duty, millis, leftOut, challenges);
+        return new DnsHeartbeat(addresses, weight, replaced, duty, millis, leftOut, challenges, region);
     }
 
     private static long clampMillis(long millis) {

@@ -1,6 +1,7 @@
 package io.scrimplb.app.fleet.dns;
 
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.Arrays;
 import java.util.List;
@@ -8,19 +9,23 @@ import java.util.Map;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 import org.xbill.DNS.DClass;
+import org.xbill.DNS.DNSInput;
+import org.xbill.DNS.EDNSOption;
 import org.xbill.DNS.ExtendedFlags;
 import org.xbill.DNS.Flags;
 import org.xbill.DNS.Header;
 import org.xbill.DNS.Message;
+import org.xbill.DNS.Name;
 import org.xbill.DNS.OPTRecord;
 import org.xbill.DNS.Opcode;
 import org.xbill.DNS.Rcode;
 import org.xbill.DNS.Record;
 import org.xbill.DNS.Section;
 import org.xbill.DNS.Type;
+import org.xbill.DNS.WireParseException;
 
 /**
- * Builds responses to DNS queries (RFC 1035, with EDNS from RFC 6891). To limit amplification attacks, only responses
+ * Builds responses to DNS queries (RFC 1035, with EDNS from RFC 6891 and client subnets from RFC 7871). To limit amplification attacks, only responses
  * that carry records from the zone may be longer than the query. Performs no I/O. Not thread-safe, except for {@link
  * #counts}.
  */
@@ -41,6 +46,14 @@ final class DnsQueryHandler {
      * chargen, time and NTP, answer any datagram, so responding could start an endless exchange.
      */
     private static final int FIRST_CLIENT_PORT = 1_024;
+
+    /** @param badOptions whether the EDNS options are malformed, although the rest of the query is valid */
+    private record Query(
+            Header header,
+            Record question,
+            @Nullable OPTRecord edns,
+            @Nullable ClientSubnet subnet,
+            boolean badOptions) {}
 
     private final Zone zone;
     private final ResponseRateLimit limit;
@@ -74,7 +87,7 @@ final class DnsQueryHandler {
             limited.increment();
             return null;
         }
-        byte[] response = respond(query, true, verdict == ResponseRateLimit.Verdict.TRUNCATE);
+        byte[] response = respond(query, client.getAddress(), true, verdict == ResponseRateLimit.Verdict.TRUNCATE);
         boolean understood = response != null && response.length > Header.LENGTH;
         return understood || (response != null && mayGetError(query, client)) ? response : null;
     }
@@ -95,11 +108,11 @@ final class DnsQueryHandler {
     }
 
     /** Returns the response to a TCP query, or null if no response should be sent. */
-    byte @Nullable [] tcp(byte[] query) {
-        return respond(query, false, false);
+    byte @Nullable [] tcp(byte[] query, InetAddress sender) {
+        return respond(query, sender, false, false);
     }
 
-    private byte @Nullable [] respond(byte[] wire, boolean udp, boolean truncate) {
+    private byte @Nullable [] respond(byte[] wire, InetAddress sender, boolean udp, boolean truncate) {
         // Drop messages of an invalid size, and messages that are themselves responses (QR bit set). Answering a
         // response could start an endless loop between two servers.
         if (wire.length < Header.LENGTH || wire.length > MAX_BYTES || (wire[2] & 0x80) != 0) {
@@ -110,35 +123,48 @@ final class DnsQueryHandler {
             refused.increment();
             return headerOnly(wire, Rcode.NOTIMP);
         }
-        Message query = parse(wire);
+        Query query = parse(wire);
         if (query == null) {
             malformed.increment();
             return headerOnly(wire, Rcode.FORMERR);
         }
         Message response = emptyResponse(query);
-        OPTRecord edns = query.getOPT();
+        OPTRecord edns = query.edns();
+        ClientSubnet subnet = query.subnet();
         boolean badVersion = edns != null && edns.getVersion() != 0;
+        int scopeBits = 0;
         if (truncate) {
             limited.increment();
             response.getHeader().setFlag(Flags.TC);
         } else if (badVersion) {
             refused.increment();
+        } else if (query.badOptions()) {
+            // This error includes the OPT record, or the resolver would conclude that we lack EDNS (RFC 6891, 7).
+            malformed.increment();
+            response.getHeader().setRcode(Rcode.FORMERR);
         } else {
-            answer(query.getQuestion(), response);
+            byte[] client = subnet == null || subnet.isWithheld() ? sender.getAddress() : subnet.address();
+            scopeBits = answer(query.question(), client, response);
         }
         int room = PLAIN_UDP_BYTES;
         if (edns != null) {
             // The OPT record carries the upper bits of the response code.
             int upper = badVersion ? Rcode.BADVERS >> 4 : 0;
+            // Without regions, omit the option, which tells resolvers that they need not reveal their clients'
+            // networks.
+            List<EDNSOption> options = subnet != null && zone.hasRegions() && !badVersion
+                    ? List.of(subnet.toResponse(scopeBits))
+                    : List.of();
             response.addRecord(
-                    new OPTRecord(MAX_BYTES, upper, 0, edns.getFlags() & ExtendedFlags.DO), Section.ADDITIONAL);
+                    new OPTRecord(MAX_BYTES, upper, 0, edns.getFlags() & ExtendedFlags.DO, options),
+                    Section.ADDITIONAL);
             room = Math.max(room, Math.min(edns.getPayloadSize(), MAX_BYTES));
         }
         return response.toWire(udp ? Math.min(room, wire.length + MAX_GROWTH_BYTES) : Message.MAXLENGTH);
     }
 
     /** Parses a query. Returns null unless it consists of exactly one question and an optional EDNS record. */
-    private static @Nullable Message parse(byte[] wire) {
+    private static @Nullable Query parse(byte[] wire) {
         try {
             Header header = new Header(wire);
             int additional = header.getCount(Section.ADDITIONAL);
@@ -150,37 +176,48 @@ final class DnsQueryHandler {
                     || additional > 1) {
                 return null;
             }
-            Message query = new Message(wire);
-            Record question = query.getQuestion();
-            List<Record> extra = query.getSection(Section.ADDITIONAL);
+            DNSInput in = new DNSInput(wire);
+            in.jump(Header.LENGTH);
+            Name name = new Name(in);
             // Reject a question that uses DNS name compression. The response would repeat the name in full and so be
             // larger than the query, which helps amplification attacks.
-            boolean whole = question != null
-                    && Header.LENGTH + question.getName().length() <= wire.length
-                    && Arrays.equals(
-                            question.getName().toWire(),
-                            Arrays.copyOfRange(
-                                    wire,
-                                    Header.LENGTH,
-                                    Header.LENGTH + question.getName().length()));
-            return whole && extra.size() == additional && (additional == 0 || query.getOPT() != null) ? query : null;
+            if (!Arrays.equals(name.toWire(), Arrays.copyOfRange(wire, Header.LENGTH, in.current()))) {
+                return null;
+            }
+            Record question = Record.newRecord(name, in.readU16(), in.readU16());
+            return additional == 0 ? new Query(header, question, null, null, false) : parseEdns(header, question, in);
         } catch (IOException | RuntimeException e) {
             // dnsjava reports some invalid values with unchecked exceptions.
             return null;
         }
     }
 
-    private static Message emptyResponse(Message query) {
-        Message response = new Message(query.getHeader().getID());
+    /** Parses the OPT record that follows the question (RFC 6891, 6.1.2). Returns null for any other record. */
+    private static @Nullable Query parseEdns(Header header, Record question, DNSInput in) throws WireParseException {
+        if (in.readU8() != 0 || in.readU16() != Type.OPT) {
+            return null;
+        }
+        OPTRecord edns = new OPTRecord(in.readU16(), in.readU8(), in.readU8(), in.readU16());
+        DNSInput options = new DNSInput(in.readByteArray(in.readU16()));
+        try {
+            return new Query(header, question, edns, ClientSubnet.find(options), false);
+        } catch (WireParseException e) {
+            return new Query(header, question, edns, null, true);
+        }
+    }
+
+    private static Message emptyResponse(Query query) {
+        Message response = new Message(query.header().getID());
         response.getHeader().setFlag(Flags.QR);
-        if (query.getHeader().getFlag(Flags.RD)) {
+        if (query.header().getFlag(Flags.RD)) {
             response.getHeader().setFlag(Flags.RD);
         }
-        response.addRecord(query.getQuestion(), Section.QUESTION);
+        response.addRecord(query.question(), Section.QUESTION);
         return response;
     }
 
-    private void answer(Record question, Message response) {
+    /** Fills in the response and returns its scope; see {@link Zone#answer}. */
+    private int answer(Record question, byte[] client, Message response) {
         int type = question.getType();
         if (question.getDClass() != DClass.IN
                 || type == Type.AXFR
@@ -188,14 +225,15 @@ final class DnsQueryHandler {
                 || !zone.contains(question.getName())) {
             refused.increment();
             response.getHeader().setRcode(Rcode.REFUSED);
-            return;
+            return 0;
         }
-        zone.answer(question.getName(), type, response);
+        int scopeBits = zone.answer(question.getName(), type, client, response);
         switch (response.getHeader().getRcode()) {
             case Rcode.NXDOMAIN -> unknown.increment();
             case Rcode.SERVFAIL -> failed.increment();
             default -> answered.increment();
         }
+        return scopeBits;
     }
 
     /** Returns a header-only response that copies the query's ID, opcode and RD flag. */

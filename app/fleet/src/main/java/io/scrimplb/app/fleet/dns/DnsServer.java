@@ -76,10 +76,10 @@ final class DnsServer implements AutoCloseable {
         this.connections = new DnsTcpHandler(handler, DnsTcpHandler.IDLE);
     }
 
-    /** Sets the addresses of the load balancers, with their weights. */
-    synchronized void use(Map<InetAddress, Integer> addresses) {
+    /** Sets the addresses of the load balancers, with their weights, for the whole cluster and for each region. */
+    synchronized void use(Map<InetAddress, Integer> addresses, Map<String, Map<InetAddress, Integer>> byRegion) {
         if (!closed) {
-            loop.execute(() -> zone.use(addresses));
+            loop.execute(() -> zone.use(addresses, byRegion));
         }
     }
 

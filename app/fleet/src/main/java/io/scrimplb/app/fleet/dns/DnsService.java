@@ -68,6 +68,7 @@ public final class DnsService implements AutoCloseable {
     private final BooleanSupplier ready;
     private final @Nullable DnsServer server;
     private final @Nullable RecordUpdater updater;
+    private final List<String> regions;
     private final long stopWaitMillis;
     private final long startedNanos = System.nanoTime();
     private final Topic<DnsHeartbeat> topic;
@@ -115,6 +116,11 @@ public final class DnsService implements AutoCloseable {
         this.cluster = cluster;
         this.ready = ready;
         this.server = config.server().map(own -> server(own, virtual, metrics)).orElse(null);
+        this.regions = config.server().stream()
+                .flatMap(own -> own.clientRegions().values().stream())
+                .distinct()
+                .sorted()
+                .toList();
         this.updater = config.update()
                 .map(update -> new RecordUpdater(update, config.ttl()))
                 .orElse(null);
@@ -279,10 +285,12 @@ public final class DnsService implements AutoCloseable {
         if (updater != null && updater.problem().isEmpty()) {
             duty = DnsHeartbeat.Duty.UPDATES;
         }
-        return new DnsHeartbeat(own, weight(config.weight(), idle), replaced, duty, 0, millis, challenges.current());
+        return new DnsHeartbeat(
+                own, weight(config.weight(), idle), replaced, duty, 0, millis, challenges.current(), config.region());
     }
 
     private void decide(PeerView view, long now) {
+        Map<String, Map<InetAddress, Integer>> regionsBefore = live.answersByRegion();
         live.update(view, now);
         Map<InetAddress, Integer> next = live.answers();
         if (!next.keySet().equals(answers.keySet())) {
@@ -293,8 +301,8 @@ public final class DnsService implements AutoCloseable {
                             .sorted()
                             .toList());
         }
-        if (server != null && !next.equals(answers)) {
-            server.use(next);
+        if (server != null && !(next.equals(answers) && live.answersByRegion().equals(regionsBefore))) {
+            server.use(next, live.answersByRegion());
         }
         Map<String, String> wanted = live.challenges();
         if (server != null && !wanted.equals(answeredChallenges)) {
@@ -303,7 +311,7 @@ public final class DnsService implements AutoCloseable {
         answeredChallenges = wanted;
         answers = next;
         boolean settled = live.isSettled(now);
-        badAnswers.set(settled ? live.fault().stream().toList() : List.of());
+        badAnswers.set(settled ? answerProblems() : List.of());
         // Normally, only the elected load balancer updates the external name server. We also retry our own failed
         // update, because only a success clears our warning.
         boolean updates = (updater != null && updater.problem().isPresent())
@@ -311,6 +319,17 @@ public final class DnsService implements AutoCloseable {
                         .filter(member -> member.id().equals(view.self().id()))
                         .isPresent();
         toWrite = updates && settled && live.anyLive() && cluster.joined() ? next.keySet() : Set.of();
+    }
+
+    private List<Problem> answerProblems() {
+        List<Problem> problems = new ArrayList<>();
+        live.fault().ifPresent(problems::add);
+        for (String region : regions) {
+            if (live.anyLive() && !live.answersByRegion().containsKey(region)) {
+                problems.add(FleetProblem.DNS_REGION_NOT_SERVED.of(region));
+            }
+        }
+        return problems;
     }
 
     /**

@@ -10,6 +10,7 @@ import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.handler.codec.LengthFieldBasedFrameDecoder;
 import io.netty.handler.timeout.ReadTimeoutHandler;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -67,7 +68,7 @@ final class DnsTcpHandler extends ChannelInitializer<SocketChannel> {
                                 Short.BYTES + DnsQueryHandler.MAX_BYTES, 0, Short.BYTES, 0, Short.BYTES),
                         // Placed after the decoder, so that a partial query does not reset the timeout.
                         new ReadTimeoutHandler(idle.toMillis(), TimeUnit.MILLISECONDS),
-                        new Connection());
+                        new Connection(client.getAddress()));
     }
 
     private void makeRoom(long network) {
@@ -88,10 +89,16 @@ final class DnsTcpHandler extends ChannelInitializer<SocketChannel> {
     }
 
     private final class Connection extends SimpleChannelInboundHandler<ByteBuf> {
+        private final InetAddress sender;
+
+        Connection(InetAddress sender) {
+            this.sender = sender;
+        }
+
         @Override
         protected void channelRead0(ChannelHandlerContext context, ByteBuf query) {
             // Close the connection if the client keeps sending queries without reading the responses.
-            byte[] response = context.channel().isWritable() ? handler.tcp(ByteBufUtil.getBytes(query)) : null;
+            byte[] response = context.channel().isWritable() ? handler.tcp(ByteBufUtil.getBytes(query), sender) : null;
             var unused = response == null
                     ? context.close()
                     : context.writeAndFlush(context.alloc()

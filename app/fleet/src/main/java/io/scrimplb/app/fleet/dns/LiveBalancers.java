@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 
 /**
  * Determines which addresses to publish, based on the heartbeats of all load balancers including the local one.
@@ -42,6 +43,7 @@ final class LiveBalancers {
 
     private final Map<String, Received> latest = new HashMap<>();
     private Map<InetAddress, Integer> answers = Map.of();
+    private Map<String, Map<InetAddress, Integer>> answersByRegion = Map.of();
     private boolean anyLive;
     private long listeningSince;
     private long updatedNanos;
@@ -90,14 +92,23 @@ final class LiveBalancers {
         // If no load balancer is live, keep the old addresses. Stale addresses are better than an empty answer, which
         // resolvers cache.
         if (anyLive) {
-            Map<InetAddress, Integer> next = new HashMap<>();
-            for (Received each : wanted.isEmpty() ? live : wanted) {
-                each.heartbeat()
-                        .addresses()
-                        .forEach(address -> next.merge(address, each.heartbeat().weight(), Math::max));
-            }
-            answers = Map.copyOf(next);
+            List<DnsHeartbeat> listed = (wanted.isEmpty() ? live : wanted)
+                    .stream().map(Received::heartbeat).toList();
+            answers = weights(listed);
+            answersByRegion = listed.stream()
+                    .filter(heartbeat -> heartbeat.region().isPresent())
+                    .collect(Collectors.groupingBy(
+                            heartbeat -> heartbeat.region().orElseThrow(),
+                            Collectors.collectingAndThen(Collectors.toList(), LiveBalancers::weights)));
         }
+    }
+
+    private static Map<InetAddress, Integer> weights(List<DnsHeartbeat> heartbeats) {
+        Map<InetAddress, Integer> weights = new HashMap<>();
+        for (DnsHeartbeat heartbeat : heartbeats) {
+            heartbeat.addresses().forEach(address -> weights.merge(address, heartbeat.weight(), Math::max));
+        }
+        return Map.copyOf(weights);
     }
 
     private static boolean isAlive(Received each, PeerView view, long now) {
@@ -117,6 +128,11 @@ final class LiveBalancers {
      */
     Map<InetAddress, Integer> answers() {
         return answers;
+    }
+
+    /** Returns the {@link #answers} of each region that has any. The returned map never changes. */
+    Map<String, Map<InetAddress, Integer>> answersByRegion() {
+        return answersByRegion;
     }
 
     /**

@@ -70,6 +70,7 @@ final class Zone {
      */
     private final Map<Name, List<Record>> fixed = new HashMap<>();
 
+    private final RegionMap regions;
     private final AddressPool ipv4;
     private final AddressPool ipv6;
     private boolean empty = true;
@@ -82,6 +83,7 @@ final class Zone {
         // The default NS record names only this server. Give it a short TTL, so that resolvers soon rediscover the
         // zone's other servers.
         this.serverTtlSeconds = config.nameServers().isEmpty() ? ttlSeconds : SERVER_TTL_SECONDS;
+        this.regions = new RegionMap(config.clientRegions());
         this.ipv4 = new AddressPool(config, random);
         this.ipv6 = new AddressPool(config, random);
         List<DnsConfig.NameServer> servers = config.nameServers().isEmpty()
@@ -165,10 +167,10 @@ final class Zone {
         }
     }
 
-    /** Sets the addresses of the load balancers, with their positive weights. */
-    void use(Map<InetAddress, Integer> addresses) {
-        ipv4.use(addresses, Inet4Address.class);
-        ipv6.use(addresses, Inet6Address.class);
+    /** Sets the addresses of the load balancers, with their positive weights, for the whole cluster and for each region. */
+    void use(Map<InetAddress, Integer> addresses, Map<String, Map<InetAddress, Integer>> byRegion) {
+        ipv4.use(addresses, byRegion, Inet4Address.class);
+        ipv6.use(addresses, byRegion, Inet6Address.class);
         empty = addresses.isEmpty();
     }
 
@@ -183,8 +185,18 @@ final class Zone {
         return name.subdomain(apex) || name.getLabelString(0).equalsIgnoreCase(CHALLENGE_LABEL);
     }
 
-    /** Adds the records and the response code for a name in the zone. */
-    void answer(Name name, int asked, Message response) {
+    boolean hasRegions() {
+        return !regions.isEmpty();
+    }
+
+    /**
+     * Adds the records and the response code for a name in the zone.
+     *
+     * @param client the IPv4 or IPv6 address that selects the region
+     * @return the number of leading bits of {@code client} on which the answer depends; 0 if it suits all clients
+     */
+    int answer(Name name, int asked, byte[] client, Message response) {
+        int scopeBits = 0;
         // Answer ANY queries with a single small record set (RFC 8482, 4.1).
         int type = asked == Type.ANY ? Type.A : asked;
         Name top = name.subdomain(apex) ? apex : name;
@@ -207,9 +219,12 @@ final class Zone {
                     // We have no load balancer address to return. Reply with SERVFAIL, so that the resolver tries
                     // another name server. If we sent an empty answer, it would cache that the name has no address.
                     response.getHeader().setRcode(Rcode.SERVFAIL);
-                    return;
+                    return 0;
                 }
-                add(name, type, ttlSeconds, (type == Type.A ? ipv4 : ipv6).pick(), response);
+                RegionMap.Match match = regions.find(client);
+                List<InetAddress> picked = (type == Type.A ? ipv4 : ipv6).pick(match.regions());
+                add(name, type, ttlSeconds, picked, response);
+                scopeBits = picked.isEmpty() ? 0 : match.scopeBits();
             } else if (host != null) {
                 add(name, type, serverTtlSeconds, host, response);
             }
@@ -225,6 +240,7 @@ final class Zone {
                 response.getHeader().setRcode(Rcode.NXDOMAIN);
             }
         }
+        return scopeBits;
     }
 
     private boolean hasRecordsAtOrBelow(Name name) {

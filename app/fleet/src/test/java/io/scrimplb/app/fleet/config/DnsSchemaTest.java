@@ -7,6 +7,8 @@ import io.scrimplb.app.core.config.Loading;
 import io.scrimplb.app.fleet.FleetModule;
 import io.scrimplb.membership.Role;
 import java.nio.file.Path;
+import java.util.StringJoiner;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -33,6 +35,10 @@ class DnsSchemaTest {
         dns: {zone: a.test, address: "[::]:53", records: [{name: a.test, type: mx, value: 70000 b.test}]} | 65535
         dns: {zone: a.test, address: "[::]:53", records: [{name: a.test, type: caa, value: b.test}]} | the form 0 issue
         dns: {zone: a.test, address: "[::]:53", records: [{name: a.test, type: txt}]} | value
+        dns: {region: "far east"}                                           | is not a valid name
+        dns: {client-networks: {eu: 10.0.0.0/8}}                            | has no effect unless 'address' is set
+        dns: {zone: a.test, address: "[::]:53", client-networks: {eu: [10.0.0.0/33]}} | must be a network
+        dns: {zone: a.test, address: "[::]:53", client-networks: {eu: 10.0.0.0/8, us: 10.0.0.1/8}} | 10.0.0.0/8 under both eu and us
         virtual-ip: {address: 192.0.2.1/24}                                 | interface: is required unless 'hook' is set
         virtual-ip: {address: 192.0.2.1/33, interface: eth0}                | 32
         virtual-ip: {address: 192.0.2.1, interface: "eth0 label x"}         | name of a network interface
@@ -46,5 +52,17 @@ class DnsSchemaTest {
                 .asString()
                 .contains(expected)
                 .doesNotContain("hush");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"65, 1, more than 64 regions", "1, 10001, more than 10000"})
+    void regionsAndClientNetworksAreLimited(int regions, int networks, String expected, @TempDir Path directory) {
+        StringJoiner yaml = new StringJoiner(", ", "dns: {zone: a.test, address: '[::]:53', client-networks: {", "}}");
+        for (int region = 0; region < regions; region++) {
+            String format = "'fd00:" + region + ":%x::/48'";
+            yaml.add("r" + region + ": "
+                    + IntStream.range(0, networks).mapToObj(format::formatted).toList());
+        }
+        aMistakeGetsOneLineWithoutSecrets(yaml.toString(), expected, directory);
     }
 }

@@ -34,7 +34,8 @@ class ChallengeRecordsTest {
                     List.of(),
                     DnsConfig.Policy.ROUND_ROBIN,
                     1,
-                    0),
+                    0,
+                    Map.of()),
             Duration.ofSeconds(10),
             List.of(InetAddress.getLoopbackAddress()),
             new SplittableRandom(1));
@@ -42,7 +43,7 @@ class ChallengeRecordsTest {
 
     private Message ask(String name, int type) throws IOException {
         return new Message(Objects.requireNonNull(
-                handler.tcp(DnsQueryHandlerTest.query(name, type).toWire())));
+                handler.tcp(DnsQueryHandlerTest.query(name, type).toWire(), InetAddress.getLoopbackAddress())));
     }
 
     private List<String> values(String name, int type) throws IOException {
@@ -65,7 +66,7 @@ class ChallengeRecordsTest {
 
     @Test
     void theNamesAboveAChallengeExistAndKeepTheirAddresses() throws IOException {
-        zone.use(Map.of(DnsQueryHandlerTest.ip("192.0.2.1"), 1));
+        zone.use(Map.of(DnsQueryHandlerTest.ip("192.0.2.1"), 1), Map.of());
         zone.useChallenges(Map.of("one", "_acme-challenge.blog.apps.lb.test", "two", "shop.acme.lb.test"));
 
         assertThat(values("blog.apps.lb.test", Type.A)).containsExactly("192.0.2.1");
@@ -85,9 +86,10 @@ class ChallengeRecordsTest {
         zone.useChallenges(Map.of("one", name, "two", "example.org"));
         assertThat(values(name, Type.TXT)).containsExactly("\"one\"");
         assertThat(ask("example.org", Type.TXT).getRcode()).isEqualTo(Rcode.REFUSED);
-        assertThat(new Message(Objects.requireNonNull(
-                                handler.tcp(Message.newQuery(Record.newRecord(Name.root, Type.NS, DClass.IN))
-                                        .toWire())))
+        assertThat(new Message(Objects.requireNonNull(handler.tcp(
+                                Message.newQuery(Record.newRecord(Name.root, Type.NS, DClass.IN))
+                                        .toWire(),
+                                InetAddress.getLoopbackAddress())))
                         .getRcode())
                 .isEqualTo(Rcode.REFUSED);
     }

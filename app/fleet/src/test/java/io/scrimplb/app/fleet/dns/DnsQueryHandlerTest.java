@@ -57,11 +57,11 @@ class DnsQueryHandlerTest {
                 new FixedRecord("_acme-challenge.blog.apps.lb.test", RecordType.CNAME, "acme.example.org"),
                 new FixedRecord("key.mail.lb.test", RecordType.TXT, "k".repeat(400)));
         Zone zone = new Zone(
-                new DnsConfig.Server(CLIENT, "lb.test", names, records, List.of(), policy, perAnswer, limit),
+                new DnsConfig.Server(CLIENT, "lb.test", names, records, List.of(), policy, perAnswer, limit, Map.of()),
                 Duration.ofSeconds(10),
                 List.of(ip("192.0.2.53")),
                 new SplittableRandom(1));
-        zone.use(addresses);
+        zone.use(addresses, Map.of());
         return new DnsQueryHandler(zone, new ResponseRateLimit(limit, 0x9e3779b97f4a7c15L, 0));
     }
 
@@ -166,7 +166,7 @@ class DnsQueryHandlerTest {
         Message query = query(("x".repeat(60) + ".").repeat(3) + "apps.lb.test", Type.AAAA);
 
         assertThat(ask(big, query).getHeader().getFlag(Flags.TC)).isTrue();
-        assertThat(big.tcp(query.toWire())).hasSizeGreaterThan(512);
+        assertThat(big.tcp(query.toWire(), CLIENT.getAddress())).hasSizeGreaterThan(512);
         query.addRecord(new OPTRecord(4_096, 0, 0), Section.ADDITIONAL);
         assertThat(ask(big, query).getSection(Section.ANSWER)).hasSize(12);
     }
@@ -178,7 +178,7 @@ class DnsQueryHandlerTest {
 
         assertThat(ask(handler, query).getHeader().getFlag(Flags.TC)).isTrue();
         assertThat(ask(handler, query).numBytes()).isEqualTo(query.toWire().length);
-        assertThat(handler.tcp(query.toWire())).hasSizeGreaterThan(400);
+        assertThat(handler.tcp(query.toWire(), CLIENT.getAddress())).hasSizeGreaterThan(400);
     }
 
     @Test
@@ -240,7 +240,7 @@ class DnsQueryHandlerTest {
         assertThat(List.of(answers, truncated)).containsExactly(10, 100);
         assertThat(balance).isNegative();
         assertThat(limited.udp(query, client("203.0.114.1"), 2)).hasSizeGreaterThan(query.length);
-        assertThat(limited.tcp(query)).hasSizeGreaterThan(query.length);
+        assertThat(limited.tcp(query, CLIENT.getAddress())).hasSizeGreaterThan(query.length);
         assertThat(limited.udp(query, CLIENT, 1_000_000_000)).hasSizeGreaterThan(query.length);
     }
 

@@ -31,14 +31,16 @@ class DnsServerTest {
         server.listen();
         CompletableFuture<Void> busy = new CompletableFuture<>();
         CompletableFuture<Void> goOn = new CompletableFuture<>();
-        server.use(new AbstractMap<>() {
-            @Override
-            public Set<Map.Entry<InetAddress, Integer>> entrySet() {
-                busy.complete(null);
-                goOn.join();
-                return Set.of();
-            }
-        });
+        server.use(
+                new AbstractMap<>() {
+                    @Override
+                    public Set<Map.Entry<InetAddress, Integer>> entrySet() {
+                        busy.complete(null);
+                        goOn.join();
+                        return Set.of();
+                    }
+                },
+                Map.of());
         busy.get();
 
         Thread closing = new Thread(server::close);
@@ -54,7 +56,8 @@ class DnsServerTest {
 
     private static DnsServer server(InetSocketAddress address) {
         Zone zone = new Zone(
-                new DnsConfig.Server(address, "lb.test", List.of(), List.of(), List.of(), Policy.ROUND_ROBIN, 2, 0),
+                new DnsConfig.Server(
+                        address, "lb.test", List.of(), List.of(), List.of(), Policy.ROUND_ROBIN, 2, 0, Map.of()),
                 Duration.ofSeconds(10),
                 List.of(address.getAddress()),
                 new SplittableRandom(1));

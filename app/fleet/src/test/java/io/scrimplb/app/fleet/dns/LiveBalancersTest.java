@@ -16,6 +16,7 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -41,11 +42,18 @@ class LiveBalancersTest {
 
     private static DnsHeartbeat ready(Member member, boolean replaced, Map<String, Long> leftOut) {
         return new DnsHeartbeat(
-                List.of(member.address().getAddress()), 1, replaced, Duty.UPDATES, 0, leftOut, Map.of());
+                List.of(member.address().getAddress()),
+                1,
+                replaced,
+                Duty.UPDATES,
+                0,
+                leftOut,
+                Map.of(),
+                Optional.empty());
     }
 
     private static DnsHeartbeat unready() {
-        return new DnsHeartbeat(List.of(), 1, false, Duty.NONE, 0, Map.of(), Map.of());
+        return new DnsHeartbeat(List.of(), 1, false, Duty.NONE, 0, Map.of(), Map.of(), Optional.empty());
     }
 
     /** Returns the last bytes of the addresses that are handed out then. */
@@ -159,7 +167,14 @@ class LiveBalancersTest {
         heartbeats.put(
                 A,
                 new DnsHeartbeat(
-                        List.of(ip("10.0.0.1"), ip("2001:db8::1")), 1, false, Duty.NONE, 0, Map.of(), Map.of()));
+                        List.of(ip("10.0.0.1"), ip("2001:db8::1")),
+                        1,
+                        false,
+                        Duty.NONE,
+                        0,
+                        Map.of(),
+                        Map.of(),
+                        Optional.empty()));
         after(1);
         assertThat(live.fault().orElseThrow()).isEqualTo(FleetProblem.DNS_PRIVATE_ADDRESS.of("10.0.0.1"));
 
@@ -173,7 +188,14 @@ class LiveBalancersTest {
     void valuesOfAHeartbeatAreCutToTheLimits() throws IOException {
         Map<String, Long> many = IntStream.range(0, 600).boxed().collect(Collectors.toMap(i -> "id" + i, i -> 1L));
         DnsHeartbeat huge = new DnsHeartbeat(
-                Collections.nCopies(99, ip("192.0.2.1")), -5, false, Duty.NONE, Long.MAX_VALUE, many, Map.of());
+                Collections.nCopies(99, ip("192.0.2.1")),
+                -5,
+                false,
+                Duty.NONE,
+                Long.MAX_VALUE,
+                many,
+                Map.of(),
+                Optional.empty());
         DnsHeartbeat read =
                 DnsHeartbeat.CODEC.decoder().decode(DnsHeartbeat.CODEC.encoder().apply(huge));
 

@@ -53,6 +53,7 @@ public final class HostLoadMeter {
 
     private final Path stat;
     private final Path memory;
+    private final NetworkMeter network;
     private final int cores;
     private final OperatingSystemMXBean system = (OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();
     private long busyBefore;
@@ -67,6 +68,7 @@ public final class HostLoadMeter {
     HostLoadMeter(Path proc) {
         this.stat = proc.resolve("stat");
         this.memory = proc.resolve("meminfo");
+        this.network = new NetworkMeter(proc, proc.resolveSibling("sys"));
         this.cores = countCores();
     }
 
@@ -100,7 +102,8 @@ public final class HostLoadMeter {
         long[] bytes = memory();
         return Double.isNaN(cpu) || cpu < 0
                 ? Optional.empty()
-                : Optional.of(new HostLoad(Math.min(1, cpu), cores, Math.min(bytes[0], bytes[1]), bytes[1]));
+                : Optional.of(new HostLoad(
+                        Math.min(1, cpu), cores, Math.min(bytes[0], bytes[1]), bytes[1], network.measure()));
     }
 
     private double cpu() {

@@ -6,6 +6,7 @@ import io.scrimplb.membership.HostLoad;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -23,7 +24,7 @@ class HostLoadMeterTest {
         // disks.
         write("110 0 55 870 60 0 5 0 40 0", 4_000, 1_000);
 
-        assertThat(meter.measure()).contains(new HostLoad(0.2, 2, 3_000 * 1024, 4_000 * 1024));
+        assertThat(meter.measure()).contains(new HostLoad(0.2, 2, 3_000 * 1024, 4_000 * 1024, Optional.empty()));
     }
 
     @Test
@@ -35,7 +36,7 @@ class HostLoadMeterTest {
         // The kernel may correct the time spent waiting for disks.
         write("100 0 50 900 10 0 0 0 0 0", 4_000, 5_000);
 
-        assertThat(meter.measure()).contains(new HostLoad(0, 2, 0, 4_000 * 1024));
+        assertThat(meter.measure()).contains(new HostLoad(0, 2, 0, 4_000 * 1024, Optional.empty()));
     }
 
     @Test
