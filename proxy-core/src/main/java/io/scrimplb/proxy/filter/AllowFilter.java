@@ -1,26 +1,73 @@
 package io.scrimplb.proxy.filter;
 
 import io.scrimplb.proxy.http.LocalReply;
+import io.scrimplb.proxy.spec.AllowSpec;
+import io.scrimplb.proxy.spec.ClientListSpec;
+import io.scrimplb.proxy.spec.FilterSpec;
 import io.scrimplb.proxy.telemetry.ErrorCause;
 import io.scrimplb.proxy.transport.NetworkSet;
 import java.net.InetAddress;
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Rejects clients by address. {@code allow} rejects clients outside the given networks, and {@code deny} rejects
- * clients inside them.
+ * clients inside them. Both reject a client if the decision depends on a list that is unavailable.
  */
-final class AllowFilter implements RequestFilter {
+public final class AllowFilter implements RequestFilter {
     private static final LocalReply REFUSAL =
             new LocalReply(403, ErrorCause.NOT_ALLOWED, "your address is not allowed to access this application", 0);
+    private static final LocalReply LIST_UNAVAILABLE =
+            new LocalReply(503, ErrorCause.BAD_FILTER, "an address list of the application is not available", 0);
+
+    /** The contents of a file, or the addresses of a host name. */
+    public interface ExternalList {
+        /** Returns the current networks, or null if they are unknown. Called on event loops, so it must not block. */
+        @Nullable
+        NetworkSet networks();
+    }
+
+    /**
+     * A filter together with its external lists. A {@link ClientListSpec} that is not wrapped in this record may contain
+     * only networks.
+     *
+     * @param lists the lists that the spec names; any that are left out count as unavailable
+     * @param revision a number that changes with the contents of the lists, so that UDP flows are checked again
+     */
+    public record Bound(ClientListSpec spec, List<ExternalList> lists, long revision) implements FilterSpec {
+        @Override
+        public Protection protection() {
+            return spec.protection();
+        }
+
+        @Override
+        public boolean judgesConnections() {
+            return spec.judgesConnections();
+        }
+    }
 
     private final NetworkSet networks;
+    private final List<ExternalList> lists;
+    private final boolean lacksLists;
     private final boolean allows;
 
-    AllowFilter(List<String> networks, boolean allows) {
-        this.networks = NetworkSet.parse(networks);
-        this.allows = allows;
+    AllowFilter(ClientListSpec spec) {
+        this(spec, List.of());
+        if (lacksLists) {
+            throw new IllegalArgumentException("not a network in CIDR form: "
+                    + ClientListSpec.externalLists(spec).get(0));
+        }
+    }
+
+    AllowFilter(ClientListSpec spec, List<ExternalList> lists) {
+        List<String> external = ClientListSpec.externalLists(spec);
+        List<String> literal = new ArrayList<>(spec.networks());
+        literal.removeAll(external);
+        this.networks = NetworkSet.parse(literal);
+        this.lists = List.copyOf(lists);
+        this.lacksLists = lists.size() < external.size();
+        this.allows = spec instanceof AllowSpec;
     }
 
     @Override
@@ -30,10 +77,24 @@ final class AllowFilter implements RequestFilter {
 
     @Override
     public @Nullable LocalReply apply(FilteredRequest request) {
-        return admits(request.client()) ? null : REFUSAL;
+        return replyTo(request.client());
     }
 
     boolean admits(InetAddress client) {
-        return networks.contains(client) == allows;
+        return replyTo(client) == null;
+    }
+
+    private @Nullable LocalReply replyTo(InetAddress client) {
+        boolean listed = networks.contains(client);
+        boolean incomplete = lacksLists;
+        for (int i = 0; i < lists.size() && !listed; i++) {
+            NetworkSet current = lists.get(i).networks();
+            incomplete |= current == null;
+            listed = current != null && current.contains(client);
+        }
+        if (!listed && incomplete) {
+            return LIST_UNAVAILABLE;
+        }
+        return listed == allows ? null : REFUSAL;
     }
 }

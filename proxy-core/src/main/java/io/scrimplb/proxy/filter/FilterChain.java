@@ -4,12 +4,11 @@ import io.scrimplb.proxy.http.HeaderEdits;
 import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.http.RequestHead;
 import io.scrimplb.proxy.http.RequestPath;
-import io.scrimplb.proxy.spec.AllowSpec;
 import io.scrimplb.proxy.spec.ClientCertificateSpec;
+import io.scrimplb.proxy.spec.ClientListSpec;
 import io.scrimplb.proxy.spec.CompressSpec;
 import io.scrimplb.proxy.spec.Condition;
 import io.scrimplb.proxy.spec.ConditionalSpec;
-import io.scrimplb.proxy.spec.DenySpec;
 import io.scrimplb.proxy.spec.EndpointSpec;
 import io.scrimplb.proxy.spec.FilterSpec;
 import io.scrimplb.proxy.spec.HeadersSpec;
@@ -293,10 +292,10 @@ public final class FilterChain {
             };
         } else if (spec instanceof HstsSpec hsts) {
             return new HstsFilter(hsts);
-        } else if (spec instanceof AllowSpec allow) {
-            return new AllowFilter(allow.networks(), true);
-        } else if (spec instanceof DenySpec deny) {
-            return new AllowFilter(deny.networks(), false);
+        } else if (spec instanceof ClientListSpec list) {
+            return new AllowFilter(list);
+        } else if (spec instanceof AllowFilter.Bound bound) {
+            return new AllowFilter(bound.spec(), bound.lists());
         } else if (spec instanceof ClientCertificateSpec certificates) {
             return new ClientCertificateFilter(certificates);
         } else if (spec instanceof RespondSpec respond) {
@@ -322,7 +321,15 @@ public final class FilterChain {
      */
     public static @Nullable String fault(FilterSpec... specs) {
         try {
-            compile(List.of(specs), null, new ClientRates());
+            List<FilterSpec> bound = new ArrayList<>();
+            for (FilterSpec spec : specs) {
+                // Files and host names are valid here, although they have not been loaded yet.
+                bound.add(
+                        ClientListSpec.externalLists(spec).isEmpty()
+                                ? spec
+                                : spec.map(list -> new AllowFilter.Bound((ClientListSpec) list, List.of(), 0)));
+            }
+            compile(bound, null, new ClientRates());
             return null;
         } catch (IllegalArgumentException e) {
             return e.getMessage();

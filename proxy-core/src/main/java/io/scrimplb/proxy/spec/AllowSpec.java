@@ -2,23 +2,18 @@ package io.scrimplb.proxy.spec;
 
 import java.util.List;
 
-/**
- * Restricts an application to clients in the given networks. Other clients receive a 403.
- *
- * @param networks CIDR ranges or single addresses
- */
-public record AllowSpec(List<String> networks) implements FilterSpec {
+/** Restricts an application to clients in the given networks. Other clients receive a 403. */
+public record AllowSpec(List<String> networks, String tenant) implements ClientListSpec {
     public AllowSpec {
         networks = List.copyOf(networks);
     }
 
-    @Override
-    public Protection protection() {
-        return Protection.ACCESS;
+    public AllowSpec(List<String> networks) {
+        this(networks, "");
     }
 
     @Override
-    public boolean judgesConnections() {
-        return true;
+    public AllowSpec withTenant(String tenant) {
+        return new AllowSpec(networks, tenant);
     }
 }

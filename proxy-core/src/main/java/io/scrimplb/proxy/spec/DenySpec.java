@@ -2,23 +2,18 @@ package io.scrimplb.proxy.spec;
 
 import java.util.List;
 
-/**
- * Rejects clients in the given networks with a 403.
- *
- * @param networks CIDR ranges or single addresses
- */
-public record DenySpec(List<String> networks) implements FilterSpec {
+/** Rejects clients in the given networks with a 403. */
+public record DenySpec(List<String> networks, String tenant) implements ClientListSpec {
     public DenySpec {
         networks = List.copyOf(networks);
     }
 
-    @Override
-    public Protection protection() {
-        return Protection.ACCESS;
+    public DenySpec(List<String> networks) {
+        this(networks, "");
     }
 
     @Override
-    public boolean judgesConnections() {
-        return true;
+    public DenySpec withTenant(String tenant) {
+        return new DenySpec(networks, tenant);
     }
 }

@@ -108,6 +108,7 @@ public final class MemoryBudget {
     private @Nullable WindowLender lender;
     private @Nullable WindowLender readAheadLender;
     private volatile long reservedHeapBytes;
+    private volatile long listBytes;
     private volatile long banBytes;
     private volatile long shortageEndNanos = System.nanoTime();
 
@@ -149,6 +150,11 @@ public final class MemoryBudget {
         reservedHeapBytes = bytes;
     }
 
+    /** Sets the heap used by the address lists of filters. It is added to the amount given to {@link #reserveHeap}. */
+    public void reserveForLists(long bytes) {
+        listBytes = bytes;
+    }
+
     /**
      * Sets the amount of heap reserved for the ban list. The amount is deducted from the heap limit for connections,
      * but at least half of that limit always remains.
@@ -181,7 +187,7 @@ public final class MemoryBudget {
     /** Returns the limit for all connections together. */
     public long limit(Area area) {
         // As in usableHeap, a third of the reserve belongs to the garbage collector.
-        long free = heapBytes - Math.max(reservedHeapBytes, HEAP_RESERVE_BYTES / 3 * 2);
+        long free = heapBytes - Math.max(reservedHeapBytes + listBytes, HEAP_RESERVE_BYTES / 3 * 2);
         return switch (area) {
             case HEAP -> free - Math.min(banBytes, free / 2);
             case BUFFERS -> bufferBytes;

@@ -27,7 +27,7 @@ import java.util.List;
 import java.util.function.Supplier;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** Provides password authentication, forward auth, OpenID Connect, console login, bans and cluster-wide rate limits. */
+/** Provides password authentication, forward auth, OpenID Connect, console login, address lists, bans and cluster-wide rate limits. */
 public final class AccessModule implements FeatureModule {
     @Override
     public List<ConfigSection> sections() {
@@ -83,6 +83,9 @@ public final class AccessModule implements FeatureModule {
                 return auth.bind(console.bind(spec));
             }
         });
+        var lists = new ListFeature(balancer);
+        balancer.add(lists);
+        balancer.extend(lists);
         // Stop the proxy first. It needs the console and authentication features until its last client disconnects.
         balancer.stopping().after(balancer.proxyShutdown(), console, auth);
     }

@@ -7,7 +7,16 @@ final class AccessArchitectureTest {
     @Test
     void packagesDependOnlyOnThoseBeforeThem() {
         new PackageTable(
-                        "io.scrimplb.app.access", "catalogue", "config", "abuse", "auth.oidc", "auth", "api", "cli", "")
+                        "io.scrimplb.app.access",
+                        "catalogue",
+                        "config",
+                        "abuse",
+                        "lists",
+                        "auth.oidc",
+                        "auth",
+                        "api",
+                        "cli",
+                        "")
                 .check();
     }
 }

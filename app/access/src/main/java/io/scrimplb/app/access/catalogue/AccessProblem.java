@@ -5,13 +5,29 @@ import static io.scrimplb.app.model.problem.ProblemCode.warning;
 
 import io.scrimplb.app.model.problem.ProblemCode;
 
-/** The problems reported to the operator when users cannot log in to an application or the console. */
+/** The problems reported to the operator when users cannot log in, or an address list cannot be loaded. */
 public enum AccessProblem implements ProblemCode {
     CONSOLE_WITHOUT_SECRET(warning(
             "console",
             "Nobody can log in to the console on {machine}",
             "Logins cannot be verified, because the cluster has no secret.",
             "Set the same cluster-secret on all members. 'scrimp secret' generates one.")),
+    LIST_UNAVAILABLE(error(
+            "list",
+            "The address list {name} is not available",
+            "{reason}. Clients whose access depends on this list are refused.",
+            "Correct the file or the DNS record, or remove the entry from 'allow' or 'deny'.")),
+    LIST_OUTDATED(warning(
+            "list",
+            "The address list {name} cannot be updated",
+            "{reason}. The previous addresses stay in use.",
+            "Correct the file or the DNS record.")),
+    LIST_LIMIT_REACHED(error(
+            "application",
+            "{name} has too many address lists",
+            "{entry} is not loaded, because 'allow' and 'deny' may name at most {limit}. Clients whose access"
+                    + " depends on it are refused.",
+            "Name fewer files or hosts.")),
     LOGIN_WITHOUT_KEY(error(
             "login",
             "The login {name} does not work",

@@ -112,13 +112,20 @@ public final class ApplicationChanges implements MembershipEvents {
                     .toList();
         }
 
-        /** Returns whether this change gives an application a new directory, socket or systemd unit. */
+        /** Returns whether this change gives an application a new directory, list file, socket or systemd unit. */
         public boolean namesPathOrUnit() {
             return !newLocalTargets().isEmpty()
+                    || !listFiles(before).containsAll(listFiles(after))
                     || after.applications().stream()
                             .anyMatch(one -> unit(one).isPresent()
                                     && before.endpoints(one.name()).stream()
                                             .noneMatch(old -> unit(old).equals(unit(one))));
+        }
+
+        private static List<String> listFiles(ApplicationFile file) {
+            return file.applications().stream()
+                    .flatMap(application -> application.listFiles().stream())
+                    .toList();
         }
 
         private static Optional<String> unit(ApplicationDefinition application) {

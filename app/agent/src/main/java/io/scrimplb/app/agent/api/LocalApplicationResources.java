@@ -193,7 +193,7 @@ public final class LocalApplicationResources {
         if (change.namesPathOrUnit() && !request.caller().isAtSocket()) {
             return Reply.text(
                     403,
-                    "a directory, socket or unit can be set only on the machine itself; run 'scrimp add'"
+                    "a directory, list file, socket or unit can be set only on the machine itself; run 'scrimp add'"
                             + " or 'scrimp edit' there, as the user that runs the process or with sudo");
         }
         if (revision.filter(seen -> !seen.equals(change.before().revision())).isPresent()) {

@@ -61,7 +61,7 @@ final class AddOptions {
                 spec,
                 "--allow",
                 "NETWORK",
-                "Allows only these addresses or networks, such as 192.0.2.0/24 or 'private'");
+                "Allows only these clients: a network such as 192.0.2.0/24, 'private', a host name or file:PATH");
         headers = repeatable(spec, "--header", "'NAME: VALUE'", "Sets a header in all responses");
         stripPrefix = CommandSpecs.flag(spec, "Removes the application's path from each request", "--strip-prefix");
         redirect = CommandSpecs.option(

@@ -110,6 +110,6 @@ public record AnnouncementRequest(Application application, Optional<InetAddress>
      * API clients cannot access local files.
      */
     static ValueType<?> typeOf(Key<?> key, Values siblings) {
-        return key.name().equals(ApplicationSchema.CA.name()) ? CERTIFICATES : key.type();
+        return key.name().equals(ApplicationSchema.CA.name()) ? CERTIFICATES : FilterSchema.typeWithoutFiles(key);
     }
 }

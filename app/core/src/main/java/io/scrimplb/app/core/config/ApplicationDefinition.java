@@ -9,6 +9,7 @@ import io.scrimplb.app.model.schema.ProblemList;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.ApplicationOptions;
 import io.scrimplb.membership.NamedEndpoint;
+import io.scrimplb.proxy.spec.ClientListSpec;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
@@ -51,6 +52,14 @@ public record ApplicationDefinition(
 
     public String name() {
         return application.name();
+    }
+
+    /** Returns the paths of the files that the application's own {@code allow} and {@code deny} filters name. */
+    public List<String> listFiles() {
+        return ApplicationDefaults.BUILT_IN
+                .of(name(), application.options().settings(), refusal -> {})
+                .map(settings -> ClientListSpec.files(settings.filters()))
+                .orElse(List.of());
     }
 
     public ApplicationDefinition withApplication(Application application) {

@@ -12,6 +12,7 @@ import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.JoinToken;
 import io.scrimplb.proxy.spec.FilterSpec;
 import java.net.Inet4Address;
+import java.nio.file.Files;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -47,6 +48,10 @@ public final class ConfigWarnings {
             found.unused(balancer, TlsSchema.HTTPS_REDIRECT_PORT, "HTTPS is not used without certificates");
         }
         found.checkUnused(balancer);
+        found.checkListFiles(balancer, SettingsSchema.FILTERS);
+        for (Values backend : balancer.need(LoadBalancerSchema.STATIC_BACKENDS)) {
+            found.checkListFiles(backend, SettingsSchema.OWN_FILTERS);
+        }
         root.need(ScrimpSchema.BACKEND_CONFIG).need(ScrimpSchema.APPLICATIONS).forEach(found::checkApplication);
         found.checkLogins(logins, balancer, SettingsSchema.FILTERS, List.of());
         balancer.need(LoadBalancerSchema.STATIC_BACKENDS)
@@ -155,7 +160,20 @@ public final class ConfigWarnings {
         }
     }
 
+    private void checkListFiles(Values owner, Key<List<Values>> filters) {
+        for (Values entry : owner.need(filters)) {
+            FilterSchema.listFiles(entry).forEach((file, key) -> {
+                if (!Files.isRegularFile(file) || !Files.isReadable(file)) {
+                    warnings.add(entry.path(key) + ": " + PathText.printable(file)
+                            + " is not a readable file on this machine. Make sure that every load balancer can read it;"
+                            + " otherwise clients get 503");
+                }
+            });
+        }
+    }
+
     private void checkApplication(Values application) {
+        checkListFiles(application, SettingsSchema.OWN_FILTERS);
         unused(application, ApplicationSchema.RESOURCES, "it does not limit anything");
         checkBalance(application, SettingsSchema.OWN);
     }

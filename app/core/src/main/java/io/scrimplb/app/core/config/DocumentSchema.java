@@ -126,6 +126,6 @@ final class DocumentSchema {
      * not allowed: each load balancer has different files, and the document's author may have no right to read them.
      */
     static ValueType<?> typeOf(Key<?> key, Values siblings) {
-        return key.equals(ApplicationSchema.CA) ? PemTypes.INLINE_AUTHORITIES : key.type();
+        return key.equals(ApplicationSchema.CA) ? PemTypes.INLINE_AUTHORITIES : FilterSchema.typeWithoutFiles(key);
     }
 }

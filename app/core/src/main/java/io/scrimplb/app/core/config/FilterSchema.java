@@ -4,17 +4,18 @@ import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.schema.BadValueException;
 import io.scrimplb.app.model.schema.Key;
 import io.scrimplb.app.model.schema.ScalarTypes;
+import io.scrimplb.app.model.schema.ValueType;
 import io.scrimplb.app.model.schema.ValueType.ListType;
 import io.scrimplb.app.model.schema.ValueType.MapType;
 import io.scrimplb.app.model.schema.ValueType.ObjectType;
 import io.scrimplb.app.model.schema.ValueType.ScalarType;
 import io.scrimplb.app.model.schema.Values;
-import io.scrimplb.membership.AddressRange;
 import io.scrimplb.proxy.filter.BodyLimitFilter;
 import io.scrimplb.proxy.filter.LogFilter;
 import io.scrimplb.proxy.filter.ValueTemplate;
 import io.scrimplb.proxy.http.HeaderEdit;
 import io.scrimplb.proxy.spec.AllowSpec;
+import io.scrimplb.proxy.spec.ClientListSpec;
 import io.scrimplb.proxy.spec.CompressSpec;
 import io.scrimplb.proxy.spec.Condition;
 import io.scrimplb.proxy.spec.ConditionalSpec;
@@ -23,8 +24,10 @@ import io.scrimplb.proxy.spec.FilterSpec;
 import io.scrimplb.proxy.spec.HeaderEditSpec;
 import io.scrimplb.proxy.spec.HeadersSpec;
 import io.scrimplb.proxy.spec.RateLimitSpec;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -130,17 +133,19 @@ public final class FilterSchema {
             ScalarTypes.BOOLEAN,
             "Whether to add a 'traceparent' header (W3C Trace Context) to requests that have none.");
 
-    static final Key<List<List<AddressRange>>> ALLOW = Key.of(
+    static final Key<List<List<String>>> ALLOW = Key.of(
                     "allow",
-                    new ListType<>("networks", ProxyNetworks.TYPE),
-                    "Clients that may use the application, given as addresses, networks or the preset"
+                    ProxyNetworks.CLIENTS,
+                    "Clients that may use the application, given as addresses, networks, host names,"
+                            + " file:PATH (a list on the load balancer, with one network per line) or the preset"
                             + " 'private'. Other clients get 403. With protocol 'tcp' or 'tls' their connections"
                             + " are closed, and with 'udp' their datagrams are dropped.")
             .protective();
-    static final Key<List<List<AddressRange>>> DENY = Key.of(
+    static final Key<List<List<String>>> DENY = Key.of(
                     "deny",
-                    new ListType<>("networks", ProxyNetworks.TYPE),
-                    "Networks and addresses of the clients that may not use the application, even if they are listed in 'allow'.")
+                    ProxyNetworks.CLIENTS,
+                    "Clients that may not use the application, even if they are listed in 'allow'. Takes the"
+                            + " same kinds of entries as 'allow'.")
             .protective();
     private static final MapType<String> HEADER_VALUES = new MapType<>("names and values", HEADER_NAME, VALUE);
     static final Key<Map<String, String>> SET = Key.of(
@@ -216,10 +221,10 @@ public final class FilterSchema {
     static List<FilterSpec> filters(Values entry) {
         List<FilterSpec> filters = new ArrayList<>();
         if (entry.has(ALLOW)) {
-            filters.add(new AllowSpec(ProxyNetworks.texts(entry.need(ALLOW))));
+            filters.add(new AllowSpec(clients(entry, ALLOW)));
         }
         if (entry.has(DENY)) {
-            filters.add(new DenySpec(ProxyNetworks.texts(entry.need(DENY))));
+            filters.add(new DenySpec(clients(entry, DENY)));
         }
         entry.find(HEADERS)
                 .ifPresent(headers -> filters.add(new HeadersSpec(edit(headers, REQUEST), edit(headers, RESPONSE))));
@@ -235,6 +240,28 @@ public final class FilterSchema {
             filters.replaceAll(filter -> new ConditionalSpec(when, unless, filter));
         }
         return filters;
+    }
+
+    private static List<String> clients(Values entry, Key<List<List<String>>> key) {
+        return entry.need(key).stream().flatMap(List::stream).distinct().toList();
+    }
+
+    /** Returns a key's type for labels and the API, in which {@code allow} and {@code deny} cannot name files. */
+    static ValueType<?> typeWithoutFiles(Key<?> key) {
+        return key.type() == ProxyNetworks.CLIENTS ? ProxyNetworks.CLIENTS_WITHOUT_FILES : key.type();
+    }
+
+    /** Returns the list files in one entry of {@link #FILTERS}, each with the key that names it. The entry may be invalid. */
+    static Map<Path, Key<?>> listFiles(Values entry) {
+        Map<Path, Key<?>> files = new LinkedHashMap<>();
+        for (Key<List<List<String>>> key : List.of(ALLOW, DENY)) {
+            for (List<String> clients : entry.find(key).orElse(List.of())) {
+                if (clients.get(0).startsWith(ClientListSpec.FILE_PREFIX)) {
+                    files.put(PathText.parse(clients.get(0).substring(ClientListSpec.FILE_PREFIX.length())), key);
+                }
+            }
+        }
+        return files;
     }
 
     /** Returns whether a filter responds to all of the application's requests, in which case it needs no port. */

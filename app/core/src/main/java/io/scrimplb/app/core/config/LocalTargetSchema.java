@@ -249,6 +249,9 @@ final class LocalTargetSchema {
      * application-config-dir} could use this process's permissions to expose files.
      */
     static void checkAllowed(Values application, AllowedDirs allowed, ProblemList problems) {
+        for (Values entry : application.find(SettingsSchema.OWN_FILTERS).orElse(List.of())) {
+            FilterSchema.listFiles(entry).forEach((file, key) -> checkPath(entry, key, file, allowed, problems));
+        }
         for (SocketAddress address : application.find(ADDRESS).orElse(List.of())) {
             if (address instanceof UnixDomainSocketAddress socket) {
                 checkPath(application, ADDRESS, socket.getPath(), allowed, problems);

@@ -2,8 +2,13 @@ package io.scrimplb.app.core.config;
 
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.schema.BadValueException;
+import io.scrimplb.app.model.schema.NetworkTypes;
+import io.scrimplb.app.model.schema.ValueType.ListType;
 import io.scrimplb.app.model.schema.ValueType.ScalarType;
 import io.scrimplb.membership.AddressRange;
+import io.scrimplb.proxy.spec.ClientListSpec;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
@@ -30,7 +35,58 @@ public final class ProxyNetworks {
     public static final ScalarType<List<AddressRange>> TYPE =
             new ScalarType<>("network or preset", ProxyNetworks::parse);
 
+    /** The type of {@code allow} and {@code deny}. Each element yields entries of a {@link ClientListSpec}. */
+    static final ListType<List<String>> CLIENTS = clients(true);
+
+    /** Like {@link #CLIENTS}, for authors who have no right to read the load balancer's files. */
+    static final ListType<List<String>> CLIENTS_WITHOUT_FILES = clients(false);
+
     private ProxyNetworks() {}
+
+    private static ListType<List<String>> clients(boolean mayNameFiles) {
+        return new ListType<>("networks", new ScalarType<>("network or preset", text -> {
+            if (text.startsWith(ClientListSpec.FILE_PREFIX)) {
+                if (!mayNameFiles) {
+                    throw new BadValueException(
+                            "cannot name a file in a label or through the API; set this filter in the"
+                                    + " configuration file or in apps.d");
+                }
+                return List.of(listFile(text));
+            }
+            if (looksLikeHostName(text)) {
+                return List.of(NetworkTypes.EXACT_DOMAIN.parse(text));
+            }
+            try {
+                return texts(List.of(parse(text)));
+            } catch (BadValueException notANetwork) {
+                throw new BadValueException("must be a network such as 10.0.0.0/8 or fd00::/8, a host name such as"
+                        + " home.example.com, file:PATH, or the preset 'cloudflare' or 'private', not "
+                        + QuotedText.quote(text));
+            }
+        }));
+    }
+
+    /**
+     * Returns whether the text ends in a top-level domain and does not resemble an IPv4 address. Mistakes such as {@code
+     * 10.0.0.256}, {@code 10.0.0.xx} and {@code privat} must be reported instead of being looked up.
+     */
+    private static boolean looksLikeHostName(String text) {
+        return text.matches("(?i)[^/:]+\\.(\\p{L}{2,}|xn--[a-z0-9-]*[a-z])\\.?")
+                && !text.matches("[0-9]+\\.[0-9]+(\\.[^.]*){1,2}|[0-9.xX]+");
+    }
+
+    private static String listFile(String entry) throws BadValueException {
+        try {
+            Path file = PathText.parse(entry.substring(ClientListSpec.FILE_PREFIX.length()));
+            if (file.isAbsolute()) {
+                return ClientListSpec.FILE_PREFIX + PathText.of(file.normalize());
+            }
+        } catch (InvalidPathException invalid) {
+            // The message below also covers this case.
+        }
+        throw new BadValueException(
+                "must have an absolute path, such as file:/srv/lists/blocked.txt, not " + QuotedText.quote(entry));
+    }
 
     /**
      * Returns the distinct networks of all entries in CIDR notation. An entry such as {@code cloudflare} stands for

@@ -264,6 +264,16 @@ public final class SharedConfigReader {
         valid.entrySet()
                 .removeIf(entry -> ApplicationDefaults.fault(entry.getKey(), entry.getValue())
                         .isPresent());
+        // Documents are more restricted than other settings, because their filters cannot name files.
+        ProblemList ofFilters = new ProblemList();
+        new SchemaReader(ofFilters, DocumentSchema::typeOf)
+                .read(
+                        ObjectType.optional(SettingsSchema.FILTERS),
+                        values.written(List.of(SettingsSchema.FILTERS, SettingsSchema.OWN_FILTERS)),
+                        "");
+        if (!ofFilters.isEmpty()) {
+            valid.remove(SettingsSchema.FILTERS.name());
+        }
         boolean complete = SettingsSchema.names(Setting.Trait.PROTECTIVE).stream()
                 .filter(written.entries()::containsKey)
                 .allMatch(valid::containsKey);

@@ -667,6 +667,9 @@ class ApplicationCommandsTest {
         assertThat(run(there, "add", "files=" + apps + ",b.test"))
                 .startsWith("1 ")
                 .contains("only on the machine itself");
+        assertThat(run(there, "add", "listed=" + wiki + ",b.test", "--allow", "file:/srv/list"))
+                .startsWith("1 ")
+                .contains("only on the machine itself");
         AdminClient admin = AdminClient.named(
                 new HostPort("127.0.0.1", balancer.adminAddress().orElseThrow().getPort()), Optional.empty());
         assertThat(admin.send(

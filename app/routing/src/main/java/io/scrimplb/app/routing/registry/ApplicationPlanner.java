@@ -12,6 +12,7 @@ import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.AdminState;
 import io.scrimplb.proxy.spec.AllowSpec;
 import io.scrimplb.proxy.spec.ChildSpec;
+import io.scrimplb.proxy.spec.ClientListSpec;
 import io.scrimplb.proxy.spec.CompressSpec;
 import io.scrimplb.proxy.spec.EndpointSpec;
 import io.scrimplb.proxy.spec.EndpointTimeouts;
@@ -322,7 +323,7 @@ final class ApplicationPlanner {
                     .ifPresent(spec -> filters.add(0, new AllowSpec(spec.allowed())));
         }
         terms.hsts().ifPresent(filters::add);
-        filters.replaceAll(filter -> filter.map(each -> boundTo(application, each)));
+        filters.replaceAll(filter -> chargedToAuthor(application, filter).map(each -> boundTo(application, each)));
         return new UpstreamSpec(
                 application.name(),
                 settings.balance(),
@@ -360,6 +361,16 @@ final class ApplicationPlanner {
             return rewrite.orWith(application.paths());
         }
         return filter instanceof RateLimitSpec limit ? limit.of(application.tenant()) : filter;
+    }
+
+    /** Marks a filter in which a tenant has named hosts, so that their lookups count toward that tenant's limits. */
+    private FilterSpec chargedToAuthor(RegisteredApplication application, FilterSpec filter) {
+        if (application.tenant().isEmpty()
+                || ClientListSpec.externalLists(filter).isEmpty()
+                || AuthBinding.operatorsFilters(policy, application.name()).contains(filter)) {
+            return filter;
+        }
+        return filter.map(list -> ((ClientListSpec) list).withTenant(application.tenant()));
     }
 
     private SiteSpec site(RouteSet routes) {

@@ -113,7 +113,7 @@ final class AuthBinding {
         return new AuthSpec.Scope(tenant, byOperator, usableLogin(name, filter, auth));
     }
 
-    private static List<FilterSpec> operatorsFilters(RegistryPolicy policy, String name) {
+    static List<FilterSpec> operatorsFilters(RegistryPolicy policy, String name) {
         return policy.claims()
                 .operatorSettings(name)
                 .map(ApplicationSettings::filters)

@@ -15,6 +15,7 @@ import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.NamedEndpoint;
 import io.scrimplb.membership.PortRange;
 import io.scrimplb.membership.wire.ApplicationRules;
+import io.scrimplb.proxy.spec.ClientListSpec;
 import io.scrimplb.proxy.spec.FilterSpec;
 import io.scrimplb.proxy.spec.LocalContent;
 import io.scrimplb.proxy.spec.PathPrefix;
@@ -135,6 +136,10 @@ final class OfferValidator {
             refusals.add(RegistryProblem.REWRITE_HOST_NOT_ALLOWED.of(source, printable(foreign.get())));
             settings = Optional.empty();
         }
+        if (!rights.unlimited() && settings.isPresent() && namesListFile(name, settings.get())) {
+            refusals.add(RegistryProblem.LIST_FILE_NOT_ALLOWED.of(source));
+            settings = Optional.empty();
+        }
         if (!application.hasPort()
                 && application.endpoint() == null
                 && settings.filter(all -> all.filters().stream().noneMatch(RespondSpec.class::isInstance))
@@ -183,6 +188,13 @@ final class OfferValidator {
                                         && policy.allowsDomain(host)
                                         && !tokens.isOutranked(rights, host)))
                 .findFirst();
+    }
+
+    /** Returns whether a filter that the operator has not set names a file on the load balancer. */
+    private boolean namesListFile(String name, ApplicationSettings settings) {
+        List<FilterSpec> filters = new ArrayList<>(settings.filters());
+        settings("", name, null, new ArrayList<>()).ifPresent(operators -> filters.removeAll(operators.filters()));
+        return !ClientListSpec.files(filters).isEmpty();
     }
 
     private List<FilterSpec> filters(String source, @Nullable String own) {

@@ -65,6 +65,9 @@ public enum RegistryProblem implements ProblemCode {
             "{source} is not allowed to rewrite the host to {host}, so its endpoint is left out.",
             "Rewrite the host to a domain that the backend's join token allows. To rewrite it to"
                     + " localhost, set \"tunnel\": \"on\" on the backend.")),
+    LIST_FILE_NOT_ALLOWED(leftOut(
+            "{source} has a restricted join token and may not name a file in 'allow' or 'deny', so its endpoint is left out.",
+            "List the networks in the filter itself, or set the filter in the load balancer's configuration file.")),
     BACKEND_CA_INVALID(leftOut(
             "The endpoint on {source} is left out, because the CA in 'backend-tls' {error}.",
             "Correct the CA file on that machine.")),

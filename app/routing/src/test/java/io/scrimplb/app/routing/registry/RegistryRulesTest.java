@@ -7,6 +7,9 @@ import io.scrimplb.membership.Application;
 import io.scrimplb.membership.ApplicationOptions;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.MemberFacts;
+import io.scrimplb.proxy.spec.AllowSpec;
+import io.scrimplb.proxy.spec.ClientListSpec;
+import io.scrimplb.proxy.spec.DenySpec;
 import io.scrimplb.proxy.spec.FilterSpec;
 import io.scrimplb.proxy.spec.RespondSpec;
 import io.scrimplb.proxy.spec.RewriteSpec;
@@ -149,5 +152,29 @@ class RegistryRulesTest {
 
         assertThat(cluster.membersAt("blog.test")).containsExactly("home");
         assertThat(cluster.problems()).anyMatch(line -> line.contains("its filters differ"));
+    }
+
+    @Test
+    void aTenantCannotNameAListFileButTheOperatorsBackendCan() {
+        Application blog = blog(3000, "{'when': {'paths': '/a'}, 'deny': 'file:/srv/list'}");
+        cluster.limited("guest", TOKEN, blog);
+
+        assertThat(upstream().endpoints()).isEmpty();
+        assertThat(ClientListSpec.files(upstream().filters())).isEmpty();
+        assertThat(cluster.problems()).anyMatch(line -> line.contains("may not name a file"));
+
+        cluster.backend("web", blog);
+        assertThat(ClientListSpec.files(upstream().filters())).containsExactly("/srv/list");
+    }
+
+    @Test
+    void aTenantIsChargedOnlyForItsOwnHostNames() {
+        cluster.decide("defaults", "applications", filters("{'deny': 'bad.example.com'}"));
+        cluster.limited("guest", TOKEN, blog(3000, "{'allow': 'home.example.com'}"));
+
+        assertThat(upstream().filters())
+                .containsExactly(
+                        new DenySpec(List.of("bad.example.com")),
+                        new AllowSpec(List.of("home.example.com"), TOKEN.tenant()));
     }
 }

@@ -26,7 +26,7 @@ paths:
     post:
       summary: >-
         Write an application file on this machine, as scrimp add does. For an existing application, only the given
-        settings change. Requires the admin-token or an operator's session. A directory, socket or unit can be set
+        settings change. Requires the admin-token or an operator's session. A directory, list file, socket or unit can be set
         only through the Unix socket
       parameters:
         - {$ref: "#/components/parameters/DryRun"}

@@ -1,7 +1,9 @@
 package io.scrimplb.app.core.process.state;
 
 import io.scrimplb.seed.io.IoErrorText;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.channels.OverlappingFileLockException;
@@ -141,6 +143,11 @@ public final class StateDirectory {
 
     /** Creates or replaces a file. It is on disk when this returns. */
     public void write(String name, String text) throws IOException {
+        write(name, new ByteArrayInputStream(text.getBytes(StandardCharsets.UTF_8)));
+    }
+
+    /** Like {@link #write(String, String)}, for content that is too large to be held in memory. */
+    public void write(String name, InputStream content) throws IOException {
         make();
         Path file = directory.resolve(name);
         Path fresh = directory.resolve(name + FRESH);
@@ -148,9 +155,12 @@ public final class StateDirectory {
         Files.deleteIfExists(fresh);
         boolean done = false;
         try (FileChannel out = FileChannel.open(fresh, CREATE, permissions(fresh, FILE))) {
-            ByteBuffer bytes = ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8));
-            while (bytes.hasRemaining()) {
-                out.write(bytes);
+            byte[] buffer = new byte[16 * 1024];
+            for (int count = content.read(buffer); count >= 0; count = content.read(buffer)) {
+                ByteBuffer bytes = ByteBuffer.wrap(buffer, 0, count);
+                while (bytes.hasRemaining()) {
+                    out.write(bytes);
+                }
             }
             out.force(true);
             done = true;

@@ -1,0 +1,82 @@
+package io.scrimplb.app.access;
+
+import io.scrimplb.app.access.lists.ExternalLists;
+import io.scrimplb.app.core.feature.Feature;
+import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.core.process.jvm.MemoryPlan;
+import io.scrimplb.app.routing.balancer.BalancerCore;
+import io.scrimplb.app.routing.balancer.BalancerExtension;
+import io.scrimplb.proxy.spec.ClientListSpec;
+import io.scrimplb.proxy.spec.FilterSpec;
+import io.scrimplb.proxy.spec.ProxySpec;
+import io.scrimplb.proxy.spec.UpstreamSpec;
+import java.net.InetAddress;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Creates {@link ExternalLists} when a filter first names a file or a host. Thread-safe. */
+final class ListFeature implements Feature, BalancerExtension {
+    private final BalancerCore balancer;
+    private volatile @Nullable ExternalLists lists;
+    private boolean closed;
+
+    ListFeature(BalancerCore balancer) {
+        this.balancer = balancer;
+    }
+
+    @Override
+    public ProxySpec bind(ProxySpec spec) {
+        if (lists == null && namesLists(spec)) {
+            createLists();
+        }
+        ExternalLists current = lists;
+        return current == null ? spec : current.bind(spec);
+    }
+
+    private static boolean namesLists(ProxySpec spec) {
+        for (UpstreamSpec upstream : spec.upstreams()) {
+            for (FilterSpec filter : upstream.filters()) {
+                if (!ClientListSpec.externalLists(filter).isEmpty()) {
+                    return true;
+                }
+            }
+        }
+        return false;
+    }
+
+    private synchronized void createLists() {
+        if (closed) {
+            return;
+        }
+        var created = new ExternalLists(
+                Worker.named("lists"),
+                task -> {
+                    var unused = Worker.runOnce("list-update", task);
+                },
+                InetAddress::getAllByName,
+                balancer.state().below("lists"),
+                MemoryPlan.applicationHeapBytes() / 2,
+                heapBytes -> {
+                    balancer.proxy().memory().reserveForLists(heapBytes);
+                    balancer.control().applyAgain();
+                });
+        balancer.context().addProblems(created::problems);
+        lists = created;
+    }
+
+    /** Keeps the old process serving until this one has tried to load its lists. */
+    @Override
+    public List<String> portsNotOpen() {
+        ExternalLists current = lists;
+        return current == null ? List.of() : current.pending();
+    }
+
+    /** Stops the updates. The lists keep their contents for the connections that are still draining. */
+    @Override
+    public synchronized void close() {
+        closed = true;
+        if (lists != null) {
+            lists.close();
+        }
+    }
+}

@@ -1,0 +1,460 @@
+package io.scrimplb.app.access.lists;
+
+import io.scrimplb.app.access.catalogue.AccessProblem;
+import io.scrimplb.app.core.config.PathText;
+import io.scrimplb.app.core.config.TimeLimitedReader;
+import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.core.process.state.StateDirectory;
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.QuotedText;
+import io.scrimplb.proxy.filter.AllowFilter;
+import io.scrimplb.proxy.spec.ClientListSpec;
+import io.scrimplb.proxy.spec.FilterSpec;
+import io.scrimplb.proxy.spec.ProxySpec;
+import io.scrimplb.proxy.spec.UpstreamSpec;
+import io.scrimplb.proxy.transport.NetworkSet;
+import io.scrimplb.seed.address.HostLookup;
+import io.scrimplb.seed.io.IoErrorText;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongConsumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Keeps the files and host names of filters up to date. Thread-safe; no I/O is done while the lock is held. */
+public final class ExternalLists implements AutoCloseable {
+    static final Duration TICK = Duration.ofSeconds(1);
+
+    /** The interval between lookups of a host name. The JVM also caches an answer for 30 seconds. */
+    static final Duration LOOKUP_INTERVAL = Duration.ofSeconds(10);
+
+    /** The interval at which a file is checked. A changed file is read once two checks in a row find it the same. */
+    static final Duration FILE_INTERVAL = Duration.ofSeconds(5);
+
+    static final int MAX_NAMES_PER_TENANT = 16;
+    private static final int MAX_ADDRESSES_PER_NAME = 64;
+    private static final long MINUTE_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+    /** How long a list outlives its last filter, for requests that began under the previous configuration. */
+    private static final Duration GRACE = Duration.ofSeconds(10);
+
+    private static final String SAVED_SUFFIX = ".txt";
+    private static final Logger LOG = LoggerFactory.getLogger(ExternalLists.class);
+
+    /** Each kind of list has its own limits, so that a tenant's slow name server cannot delay the operator's lists. */
+    private enum Kind {
+        FILE("files", 64, 1, Duration.ofSeconds(30)),
+        HOST("host names", 256, 8, Duration.ofSeconds(3)),
+        TENANT_HOST("host names for all tenants together", 1024, 8, Duration.ofSeconds(1));
+
+        final String plural;
+        final int maxLists;
+        final int maxThreads;
+
+        /** How long new lists of this kind may delay changes of the routes, in total, in each minute. */
+        final Duration maxWait;
+
+        Kind(String plural, int maxLists, int maxThreads, Duration maxWait) {
+            this.plural = plural;
+            this.maxLists = maxLists;
+            this.maxThreads = maxThreads;
+            this.maxWait = maxWait;
+        }
+    }
+
+    private record Name(Kind kind, String tenant, String entry) {
+        /** Returns the name of the file that holds the last good contents. */
+        String savedAs() {
+            return UUID.nameUUIDFromBytes((tenant + " " + entry).getBytes(StandardCharsets.UTF_8)) + SAVED_SUFFIX;
+        }
+
+        static Name of(ClientListSpec filter, String entry) {
+            return entry.startsWith(ClientListSpec.FILE_PREFIX)
+                    ? new Name(Kind.FILE, "", entry)
+                    : new Name(filter.tenant().isEmpty() ? Kind.HOST : Kind.TENANT_HOST, filter.tenant(), entry);
+        }
+    }
+
+    private final Worker timer;
+    private final Executor loaders;
+    private final HostLookup lookup;
+    private final StateDirectory saved;
+    private final long heapBytes;
+    private final LongConsumer changed;
+    private final TimeLimitedReader reader = new TimeLimitedReader(Duration.ofMinutes(1), 16);
+    private final Map<Name, WatchedList> lists = new LinkedHashMap<>();
+    private final List<Name> loading = new ArrayList<>();
+    private final Map<Kind, Long> waitedNanos = new HashMap<>();
+    private final Map<String, Problem> overLimit = new LinkedHashMap<>();
+    private boolean closed;
+
+    /**
+     * @param loaders runs each task on a thread of its own
+     * @param saved holds the last good contents of each list for the next process
+     * @param heapBytes the heap for all files together; an update briefly needs up to the same amount again
+     * @param changed receives the heap in use after each change, and must arrange for another call of {@link #bind}
+     */
+    public ExternalLists(
+            Worker timer,
+            Executor loaders,
+            HostLookup lookup,
+            StateDirectory saved,
+            long heapBytes,
+            LongConsumer changed) {
+        this.timer = timer;
+        this.loaders = loaders;
+        this.lookup = lookup;
+        this.saved = saved;
+        this.heapBytes = heapBytes;
+        this.changed = changed;
+        timer.every(TICK, this::startDueUpdates);
+        timer.every(Duration.ofMinutes(1), this::renewWaitingTime);
+        timer.every(Duration.ofMinutes(1), this::deleteUnusedCopies);
+    }
+
+    /**
+     * Connects the filters of a spec to their lists. Waits a limited time for new lists, so that the proxy does not refuse
+     * clients merely because a list is still being loaded.
+     */
+    public synchronized ProxySpec bind(ProxySpec spec) {
+        Map<Name, String> users = new LinkedHashMap<>();
+        for (UpstreamSpec upstream : spec.upstreams()) {
+            upstream.filters()
+                    .forEach(filter -> names(filter).forEach(name -> users.putIfAbsent(name, upstream.name())));
+        }
+        List.copyOf(lists.keySet()).stream()
+                .filter(name -> !users.containsKey(name))
+                .forEach(this::remove);
+        overLimit.clear();
+        users.forEach(this::addIfAbsent);
+        startDueUpdates();
+        for (Kind kind : Kind.values()) {
+            awaitNewLists(kind);
+        }
+        return spec.withRouting(
+                spec.routes(), spec.upstreams().stream().map(this::bound).toList());
+    }
+
+    private static List<Name> names(FilterSpec filter) {
+        return filter.unconditional() instanceof ClientListSpec list
+                ? ClientListSpec.externalLists(list).stream()
+                        .map(entry -> Name.of(list, entry))
+                        .toList()
+                : List.of();
+    }
+
+    private UpstreamSpec bound(UpstreamSpec upstream) {
+        List<FilterSpec> filters = new ArrayList<>(upstream.filters());
+        filters.replaceAll(filter -> {
+            List<WatchedList> used = names(filter).stream()
+                    .map(lists::get)
+                    .filter(Objects::nonNull)
+                    .toList();
+            long revision = used.stream().mapToLong(list -> list.revision).sum();
+            return names(filter).isEmpty()
+                    ? filter
+                    : filter.map(list -> new AllowFilter.Bound((ClientListSpec) list, List.copyOf(used), revision));
+        });
+        return filters.equals(upstream.filters()) ? upstream : upstream.withOnly(filters);
+    }
+
+    private void addIfAbsent(Name name, String application) {
+        if (lists.containsKey(name) || overLimit.containsKey(application)) {
+            return;
+        }
+        Kind kind = name.kind();
+        String limit;
+        if (countOfTenant(lists.keySet(), name) >= MAX_NAMES_PER_TENANT) {
+            limit = MAX_NAMES_PER_TENANT + " host names for each tenant";
+        } else if (countOfKind(lists.keySet(), name) >= kind.maxLists) {
+            limit = kind.maxLists + " " + kind.plural;
+        } else {
+            lists.put(name, new WatchedList(name));
+            return;
+        }
+        overLimit.put(
+                application,
+                AccessProblem.LIST_LIMIT_REACHED.about(application, QuotedText.printable(name.entry()), limit));
+    }
+
+    private static long countOfKind(Collection<Name> names, Name like) {
+        return names.stream().filter(name -> name.kind() == like.kind()).count();
+    }
+
+    private static long countOfTenant(Collection<Name> names, Name like) {
+        return names.stream()
+                .filter(name -> name.kind() == Kind.TENANT_HOST && name.tenant().equals(like.tenant()))
+                .count();
+    }
+
+    private void remove(Name name) {
+        WatchedList list = lists.remove(name);
+        if (list != null && name.kind() == Kind.FILE) {
+            // A long-lived connection keeps its filters reachable, and must not keep a large list in memory with them.
+            timer.after(GRACE, () -> list.networks = null);
+            changed.accept(fileBytes());
+        }
+    }
+
+    private void awaitNewLists(Kind kind) {
+        while (!closed && lists.values().stream().anyMatch(list -> list.name.kind() == kind && list.isPending())) {
+            long left = kind.maxWait.toNanos() - waitedNanos.getOrDefault(kind, 0L);
+            if (left <= 0) {
+                return;
+            }
+            long start = System.nanoTime();
+            try {
+                TimeUnit.NANOSECONDS.timedWait(this, left);
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+                return;
+            }
+            waitedNanos.merge(kind, System.nanoTime() - start, Long::sum);
+        }
+    }
+
+    private synchronized void renewWaitingTime() {
+        waitedNanos.clear();
+    }
+
+    private void deleteUnusedCopies() {
+        try {
+            Set<String> unused = new HashSet<>(saved.names(SAVED_SUFFIX));
+            synchronized (this) {
+                lists.keySet().forEach(name -> unused.remove(name.savedAs()));
+            }
+            for (String file : unused) {
+                saved.delete(file);
+            }
+        } catch (IOException e) {
+            LOG.debug("cannot delete unused lists in {}: {}", saved.path(), IoErrorText.text(e));
+        }
+    }
+
+    /** Starts the updates that have been due for the longest time. Each tenant gets only one thread. */
+    private synchronized void startDueUpdates() {
+        long now = timer.nanoTime();
+        List<WatchedList> due = lists.values().stream()
+                .filter(list -> list.dueNanos - now <= 0)
+                .sorted(Comparator.comparingLong(list -> list.dueNanos - now))
+                .toList();
+        for (WatchedList list : due) {
+            Name name = list.name;
+            if (!closed
+                    && !loading.contains(name)
+                    && countOfKind(loading, name) < name.kind().maxThreads
+                    && countOfTenant(loading, name) == 0) {
+                loaders.execute(list::update);
+                loading.add(name);
+            }
+        }
+    }
+
+    private synchronized void finishUpdate(WatchedList list) {
+        loading.remove(list.name);
+        list.attempted = list.networks != null || list.problem != null;
+        list.dueNanos = timer.nanoTime() + (list.name.kind() == Kind.FILE ? FILE_INTERVAL : LOOKUP_INTERVAL).toNanos();
+        notifyAll();
+        startDueUpdates();
+    }
+
+    private synchronized void publish(WatchedList list, NetworkSet networks) {
+        list.networks = networks;
+        list.revision++;
+        changed.accept(fileBytes());
+    }
+
+    private synchronized long fileBytes() {
+        return lists.values().stream()
+                .filter(list -> list.name.kind() == Kind.FILE)
+                .mapToLong(WatchedList::memoryBytes)
+                .sum();
+    }
+
+    /** Describes the operator's lists for which the first attempt to load them has not finished yet. */
+    public synchronized List<String> pending() {
+        return lists.values().stream()
+                .filter(list -> list.name.tenant().isEmpty() && list.isPending())
+                .map(list -> "the address list " + list + " is still being loaded")
+                .toList();
+    }
+
+    public synchronized List<Problem> problems() {
+        return Stream.concat(
+                        overLimit.values().stream(),
+                        lists.values().stream().map(list -> list.problem).filter(Objects::nonNull))
+                .toList();
+    }
+
+    @Override
+    public synchronized void close() {
+        closed = true;
+        timer.close();
+        notifyAll();
+    }
+
+    /** One file or host name. At most one thread updates it at a time. */
+    private final class WatchedList implements AllowFilter.ExternalList {
+        final Name name;
+        volatile @Nullable NetworkSet networks;
+        volatile @Nullable Problem problem;
+        volatile boolean attempted;
+
+        // Guarded by the lock of the enclosing instance.
+        long revision;
+        long dueNanos = timer.nanoTime();
+
+        // Used only by the updating thread.
+        private List<String> addresses = List.of();
+        private ListFile.@Nullable Stamp lastSeen;
+        private ListFile.@Nullable Stamp lastRead;
+        private long readNanos;
+
+        WatchedList(Name name) {
+            this.name = name;
+        }
+
+        @Override
+        public @Nullable NetworkSet networks() {
+            return networks;
+        }
+
+        boolean isPending() {
+            return !attempted;
+        }
+
+        long memoryBytes() {
+            return Objects.requireNonNullElse(networks, NetworkSet.NONE).memoryBytes();
+        }
+
+        void update() {
+            try {
+                if (name.kind() == Kind.FILE) {
+                    pollFile(PathText.parse(name.entry().substring(ClientListSpec.FILE_PREFIX.length())));
+                } else {
+                    resolve();
+                }
+            } catch (UnknownHostException e) {
+                fail("The host name cannot be resolved");
+            } catch (ListFile.UnusableException e) {
+                fail(String.valueOf(e.getMessage()));
+            } catch (IOException | RuntimeException e) {
+                fail("It cannot be read: " + QuotedText.printable(IoErrorText.text(e)));
+            } finally {
+                finishUpdate(this);
+            }
+        }
+
+        private void resolve() throws IOException {
+            // A lookup can take longer to fail than bind() waits.
+            restoreIfPending();
+            InetAddress[] answer = lookup.resolve(name.entry());
+            if (answer.length > MAX_ADDRESSES_PER_NAME) {
+                throw new ListFile.UnusableException("The host has more than " + MAX_ADDRESSES_PER_NAME + " addresses");
+            }
+            List<String> found =
+                    Stream.of(answer).map(InetAddress::getHostAddress).sorted().toList();
+            if (!found.equals(addresses)) {
+                publish(this, NetworkSet.parse(found));
+                addresses = found;
+                save(new ByteArrayInputStream(String.join("\n", found).getBytes(StandardCharsets.UTF_8)));
+            }
+            problem = null;
+        }
+
+        private void pollFile(Path file) throws IOException {
+            ListFile.Stamp before = lastSeen;
+            lastSeen = null;
+            ListFile.Stamp stamp = reader.read(() -> ListFile.stamp(file));
+            lastSeen = stamp;
+            if (!stamp.equals(before)) {
+                lastRead = null;
+                if (!isPending()) {
+                    return;
+                }
+            }
+            // An unusable file is retried even if it is unchanged, because memory may have become free.
+            if (stamp.equals(lastRead) && (problem == null || timer.nanoTime() - readNanos < MINUTE_NANOS)) {
+                return;
+            }
+            lastRead = stamp;
+            readNanos = timer.nanoTime();
+            NetworkSet read = reader.read(() -> ListFile.read(file, heapBytes - fileBytes() + memoryBytes()));
+            if (stamp.equals(reader.read(() -> ListFile.stamp(file)))) {
+                publish(this, read);
+                problem = null;
+                LOG.info("loaded the address list {} (networks: {})", this, read.size());
+                try (InputStream content = reader.read(() -> Files.newInputStream(file))) {
+                    save(content);
+                }
+                if (Files.size(file) != stamp.bytes()) {
+                    // The copy may be incomplete. The next update saves a new one.
+                    saved.delete(name.savedAs());
+                }
+            }
+        }
+
+        private void save(InputStream content) {
+            try {
+                saved.write(name.savedAs(), content);
+            } catch (IOException e) {
+                warn("cannot be saved for the next start: " + IoErrorText.text(e));
+            }
+        }
+
+        /** Falls back to the contents that the previous process saved, if there are any. */
+        private void restoreIfPending() {
+            if (isPending() && networks == null) {
+                try {
+                    publish(this, ListFile.read(saved.path().resolve(name.savedAs()), heapBytes - fileBytes()));
+                } catch (IOException e) {
+                    LOG.debug("the address list {} has no usable copy: {}", this, IoErrorText.text(e));
+                }
+            }
+        }
+
+        private void warn(String message) {
+            // A tenant could flood the log by announcing new names.
+            if (name.tenant().isEmpty()) {
+                LOG.warn("address list {}: {}", this, message);
+            }
+        }
+
+        private void fail(String reason) {
+            restoreIfPending();
+            Problem next = (networks == null ? AccessProblem.LIST_UNAVAILABLE : AccessProblem.LIST_OUTDATED)
+                    .about(toString(), reason);
+            if (!next.equals(problem)) {
+                warn(next.message());
+            }
+            problem = next;
+        }
+
+        @Override
+        public String toString() {
+            return QuotedText.printable(name.entry());
+        }
+    }
+}

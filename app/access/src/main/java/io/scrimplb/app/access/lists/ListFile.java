@@ -1,0 +1,146 @@
+package io.scrimplb.app.access.lists;
+
+import io.scrimplb.membership.AddressRange;
+import io.scrimplb.proxy.transport.NetworkSet;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.InetAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.nio.file.attribute.FileTime;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads a file with one address or network per line. A comment begins with {@code #} or {@code ;}. Errors never quote the
+ * contents, because the path might lead to a secret. Not thread-safe.
+ */
+final class ListFile {
+    static final int MAX_NETWORKS = 500_000;
+
+    /** Leaves room for a comment beside each network. */
+    static final int MAX_BYTES = 64 << 20;
+
+    /** The longest IPv6 network has 49 characters; the rest allows for spaces that align comments. */
+    private static final int MAX_ENTRY_CHARS = 256;
+
+    /** The UTF-8 byte order mark, with one character for each byte. */
+    private static final String BYTE_ORDER_MARK = "\u00ef\u00bb\u00bf";
+
+    /** The attributes by which a change of the file is noticed. */
+    record Stamp(long bytes, FileTime modified, @Nullable Object identity) {}
+
+    /** Thrown if a list cannot be used. The message is a sentence without its full stop. */
+    static final class UnusableException extends IOException {
+        private static final long serialVersionUID = 1;
+
+        UnusableException(String reason) {
+            super(reason);
+        }
+    }
+
+    private final NetworkSet.Builder builder = new NetworkSet.Builder();
+    private final long heapBytes;
+    private int line = 1;
+    private int networks;
+
+    private ListFile(long heapBytes) {
+        this.heapBytes = heapBytes;
+    }
+
+    /** Checks a file without opening it, because opening a named pipe would block. */
+    static Stamp stamp(Path file) throws IOException {
+        BasicFileAttributes attributes = Files.readAttributes(file, BasicFileAttributes.class);
+        if (!attributes.isRegularFile()) {
+            throw new UnusableException("It is not a regular file");
+        } else if (!Files.isReadable(file)) {
+            throw new UnusableException("The load balancer's user has no permission to read the file");
+        } else if (attributes.size() == 0) {
+            throw empty();
+        } else if (attributes.size() > MAX_BYTES) {
+            throw tooLarge();
+        }
+        return new Stamp(attributes.size(), attributes.lastModifiedTime(), attributes.fileKey());
+    }
+
+    /** Reads a file, and gives up as soon as its networks need more than {@code heapBytes}. */
+    static NetworkSet read(Path file, long heapBytes) throws IOException {
+        try (InputStream in = Files.newInputStream(file)) {
+            return new ListFile(heapBytes).parse(in);
+        }
+    }
+
+    private NetworkSet parse(InputStream in) throws IOException {
+        StringBuilder entry = new StringBuilder();
+        byte[] buffer = new byte[8192];
+        boolean inComment = false;
+        boolean hasComment = false;
+        long total = 0;
+        for (int count = in.read(buffer); count >= 0; count = in.read(buffer)) {
+            total += count;
+            if (total > MAX_BYTES) {
+                throw tooLarge();
+            }
+            for (int i = 0; i < count; i++) {
+                char next = (char) (buffer[i] & 0xff);
+                if (next == '\n') {
+                    add(entry.toString());
+                    entry.setLength(0);
+                    inComment = false;
+                    line++;
+                } else if (next == '#' || next == ';') {
+                    inComment = true;
+                    hasComment = true;
+                } else if (!inComment && entry.append(next).length() > MAX_ENTRY_CHARS) {
+                    throw invalidLine();
+                }
+            }
+        }
+        if (!inComment && looksCutOff(entry.toString().strip())) {
+            throw new UnusableException("The file seems to end in the middle of line " + line);
+        }
+        add(entry.toString());
+        if (networks == 0 && !hasComment) {
+            throw empty();
+        }
+        return builder.build();
+    }
+
+    /** Detects a lost digit, which would turn {@code 203.0.113.0/24} into a quarter of the internet. */
+    private static boolean looksCutOff(String lastLine) {
+        Optional<InetAddress> written =
+                AddressRange.parse(lastLine.split("/", 2)[0]).map(AddressRange::network);
+        return !AddressRange.parse(lastLine).map(AddressRange::network).equals(written);
+    }
+
+    private void add(String text) throws UnusableException {
+        String entry = text.replace(BYTE_ORDER_MARK, "").strip();
+        if (entry.isEmpty()) {
+            return;
+        }
+        try {
+            builder.add(entry);
+        } catch (IllegalArgumentException quotesTheEntry) {
+            throw invalidLine();
+        }
+        if (++networks > MAX_NETWORKS) {
+            throw new UnusableException("The file has more than " + MAX_NETWORKS + " networks");
+        } else if (builder.memoryBytes() > heapBytes) {
+            throw new UnusableException("The file needs more than the " + heapBytes / 1000
+                    + " kB of memory that are left for lists; shorten it, or raise limits.memory");
+        }
+    }
+
+    private UnusableException invalidLine() {
+        return new UnusableException("Line " + line + " is not an address or a network");
+    }
+
+    private static UnusableException empty() {
+        return new UnusableException("The file is empty; if that is intended, add a comment such as '# empty'");
+    }
+
+    private static UnusableException tooLarge() {
+        return new UnusableException("The file is larger than " + (MAX_BYTES >> 20) + " MiB");
+    }
+}

@@ -1,0 +1,258 @@
+package io.scrimplb.app.access.lists;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.scrimplb.app.core.process.ManualWorker;
+import io.scrimplb.app.core.process.state.StateDirectory;
+import io.scrimplb.proxy.filter.ClientRates;
+import io.scrimplb.proxy.filter.FilterChain;
+import io.scrimplb.proxy.spec.AllowSpec;
+import io.scrimplb.proxy.spec.DenySpec;
+import io.scrimplb.proxy.spec.FilterSpec;
+import io.scrimplb.proxy.spec.ProxySpec;
+import io.scrimplb.proxy.spec.UpstreamSpec;
+import io.scrimplb.seed.io.IpLiteral;
+import io.scrimplb.testing.Patience;
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Semaphore;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class ExternalListsTest {
+    private static final long HEAP_BYTES = 1000;
+
+    @TempDir
+    Path directory;
+
+    private ManualWorker timer;
+    private final Map<String, String> dns = new ConcurrentHashMap<>();
+    private final Set<String> asked = ConcurrentHashMap.newKeySet();
+    private final Semaphore slowServer = new Semaphore(0);
+    private final Queue<Thread> updates = new ConcurrentLinkedQueue<>();
+    private volatile long reserved;
+    private ExternalLists lists;
+    private ProxySpec bound = ProxySpec.empty();
+
+    @BeforeEach
+    void open() {
+        timer = new ManualWorker();
+        lists = new ExternalLists(
+                timer,
+                this::start,
+                this::resolve,
+                new StateDirectory(directory.resolve("state")),
+                HEAP_BYTES,
+                bytes -> reserved = bytes);
+    }
+
+    @AfterEach
+    void close() throws InterruptedException {
+        lists.close();
+        slowServer.release(100);
+        joinUpdates();
+    }
+
+    @Test
+    void theLastGoodListsSurviveARestartUntilNoFilterNamesThem() throws Exception {
+        dns.put("home.test", "10.0.0.2");
+        var filter = new DenySpec(List.of(write("10.0.0.1"), "home.test"));
+        bind(filter);
+        close();
+        dns.clear();
+        write("");
+        open();
+        bind(filter);
+
+        assertThat(admitted("10.0.0.1", "10.0.0.2", "10.0.0.3")).containsExactly("10.0.0.3");
+        assertThat(lists.problems()).hasSize(2);
+        bind();
+        poll(30);
+        assertThat(directory.resolve("state")).isEmptyDirectory();
+    }
+
+    @Test
+    void aFileIsLoadedOnceAndBeforeItsFiltersTakeEffect() throws Exception {
+        String file = write("\ufeff# comment\r\n\r\n 10.0.0.0/8 ; reason\r\nfd00::/8");
+        bind(new AllowSpec(List.of(file)), new DenySpec(List.of(file)));
+
+        assertThat(admitted("10.1.1.1", "fd00::1", "11.0.0.1")).containsExactly("10.1.1.1", "fd00::1");
+        assertThat(reserved).isEqualTo(5 + 17);
+        bind();
+        assertThat(reserved).isZero();
+    }
+
+    @Test
+    void aFileIsNotReadWhileItKeepsChanging() throws Exception {
+        bind(new AllowSpec(List.of(write("10.0.0.1\n"))));
+        for (int lines = 2; lines < 5; lines++) {
+            write("10.0.0.2\n".repeat(lines));
+            poll(1);
+            assertThat(admitted("10.0.0.1", "10.0.0.2")).containsExactly("10.0.0.1");
+        }
+        poll(1);
+        assertThat(admitted("10.0.0.1", "10.0.0.2")).containsExactly("10.0.0.2");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "emptied, is empty",
+        "blank, is empty",
+        "invalid, Line 2",
+        "cut, middle of line 1",
+        "deleted, cannot be read",
+        "pipe, not a regular file",
+        "huge, 64 MiB",
+        "endless, Line 1",
+        "many, raise limits.memory"
+    })
+    void theLastGoodListSurvivesABadFile(String damage, String reason) throws Exception {
+        bind(new DenySpec(List.of(write("10.0.0.1\n"))));
+        Path file = directory.resolve("list");
+        Files.delete(file);
+        switch (damage) {
+            case "emptied" -> write("");
+            case "blank" -> write("\n");
+            case "invalid" -> write("10.0.0.2\nsecret\n");
+            case "cut" -> write("10.0.0.0/2");
+            case "endless" -> write("secret".repeat(1000));
+            case "many" -> write("10.0.0.2\n".repeat(201));
+            case "pipe" -> new ProcessBuilder("mkfifo", file.toString()).start().waitFor();
+            case "huge" -> {
+                try (var sparse = new RandomAccessFile(file.toFile(), "rw")) {
+                    sparse.setLength(ListFile.MAX_BYTES + 1);
+                }
+            }
+            default -> assertThat(file).doesNotExist();
+        }
+        poll(2);
+
+        assertThat(admitted("10.0.0.1", "10.0.0.2")).containsExactly("10.0.0.2");
+        assertThat(lists.problems().toString()).contains(reason, "stay in use").doesNotContain("secret");
+
+        Files.deleteIfExists(file);
+        write("# empty\n");
+        poll(2);
+        assertThat(admitted("10.0.0.1")).isNotEmpty();
+        assertThat(lists.problems()).isEmpty();
+    }
+
+    @Test
+    void aFileHasALimitedNumberOfNetworks() throws Exception {
+        write("1.1.1.1\n".repeat(ListFile.MAX_NETWORKS + 1));
+
+        assertThatThrownBy(() -> ListFile.read(directory.resolve("list"), Long.MAX_VALUE))
+                .hasMessageContaining("more than 500000");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"file:/no/such/list", "missing.test"})
+    void withoutAGoodListBothFiltersFailClosed(String entry) {
+        bind(new DenySpec(List.of(entry)));
+        assertThat(admitted("10.0.0.1")).isEmpty();
+
+        bind(new AllowSpec(List.of(entry, "10.0.0.1")));
+        assertThat(admitted("10.0.0.1", "10.0.0.2")).containsExactly("10.0.0.1");
+        assertThat(lists.problems()).hasSize(1);
+    }
+
+    @Test
+    void aHostNameFollowsItsAddressAndSurvivesAFailedLookup() throws Exception {
+        dns.put("home.test", "10.0.0.1");
+        bind(new AllowSpec(List.of("home.test")));
+        dns.clear();
+        poll(5);
+        assertThat(admitted("10.0.0.1", "10.0.0.2")).containsExactly("10.0.0.1");
+        assertThat(lists.problems()).hasSize(1);
+
+        dns.put("home.test", "10.0.0.2");
+        poll(5);
+        assertThat(admitted("10.0.0.1", "10.0.0.2")).containsExactly("10.0.0.2");
+        assertThat(lists.problems()).isEmpty();
+    }
+
+    @Test
+    void aTenantGetsALimitedNumberOfNamesAndOneThread() {
+        dns.put("home.test", "10.0.0.1");
+        List<String> slow = IntStream.rangeClosed(0, ExternalLists.MAX_NAMES_PER_TENANT)
+                .mapToObj(i -> "slow" + i + ".test")
+                .toList();
+        bind(new AllowSpec(List.of("home.test"), "neighbour"), new DenySpec(slow, "greedy"));
+
+        await().atMost(Patience.PATIENCE)
+                .until(() -> asked.size() > 1 && !admitted("10.0.0.1").isEmpty());
+        assertThat(asked).containsExactlyInAnyOrder("home.test", "slow0.test");
+        assertThat(lists.problems().toString()).contains("16 host names for each tenant");
+        assertThat(lists.pending()).isEmpty();
+    }
+
+    private String write(String text) throws IOException {
+        return "file:" + Files.writeString(directory.resolve("list"), text);
+    }
+
+    /** Gives each filter to an application of its own. */
+    private void bind(FilterSpec... filters) {
+        bound = lists.bind(ProxySpec.of(
+                List.of(),
+                List.of(),
+                IntStream.range(0, filters.length)
+                        .mapToObj(i -> UpstreamSpec.local("app" + i, filters[i]))
+                        .toList()));
+    }
+
+    /** Returns the clients that the first application admits. */
+    private List<String> admitted(String... clients) {
+        FilterChain chain = FilterChain.compile(bound.upstreams().get(0).filters(), null, new ClientRates());
+        return Stream.of(clients)
+                .filter(client -> chain.admits(IpLiteral.parse(client).orElseThrow(), ""))
+                .toList();
+    }
+
+    private void poll(int times) throws InterruptedException {
+        for (int i = 0; i < times; i++) {
+            joinUpdates();
+            timer.advance(ExternalLists.FILE_INTERVAL);
+        }
+        joinUpdates();
+    }
+
+    private void joinUpdates() throws InterruptedException {
+        while (!updates.isEmpty()) {
+            updates.remove().join();
+        }
+    }
+
+    private void start(Runnable update) {
+        Thread thread = new Thread(update);
+        thread.start();
+        updates.add(thread);
+    }
+
+    private InetAddress[] resolve(String host) throws UnknownHostException {
+        asked.add(host);
+        if (host.startsWith("slow")) {
+            slowServer.acquireUninterruptibly();
+        }
+        return InetAddress.getAllByName(Optional.ofNullable(dns.get(host)).orElseThrow(UnknownHostException::new));
+    }
+}
