@@ -49,7 +49,9 @@ groups:
           description: "The endpoint is failing or not responding. The other endpoints have taken over its load."
 
       - alert: ScrimpCertificateNotRenewed
-        expr: min by (certificate) (scrimp_certificate_expiry_seconds) < 7 * 86400
+        expr: >-
+          min by (certificate) (scrimp_certificate_expiry_seconds{certificate!="acme-short-lived"}) < 7 * 86400
+          or min by (certificate) (scrimp_certificate_expiry_seconds) < 86400
         for: 1h
         labels:
           severity: warning

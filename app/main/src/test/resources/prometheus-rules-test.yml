@@ -224,6 +224,20 @@ tests:
               summary: blog has no usable endpoint
               description: Clients of a get errors. Run 'scrimp doctor' there to find the cause.
       - {eval_time: 25m, alertname: ScrimpApplicationDown}
+  - name: a six-day certificate raises an alert only on its last day
+    interval: 1m
+    input_series:
+      - series: 'scrimp_certificate_expiry_seconds{certificate="acme-short-lived", instance="a"}'
+        values: '172800x90 43200x90'
+    alert_rule_test:
+      - {eval_time: 90m, alertname: ScrimpCertificateNotRenewed}
+      - eval_time: 170m
+        alertname: ScrimpCertificateNotRenewed
+        exp_alerts:
+          - exp_labels: {certificate: acme-short-lived, severity: warning}
+            exp_annotations:
+              summary: The certificate acme-short-lived expires in 12h 0m 0s
+              description: "Run 'scrimp status' to see why it was not renewed."
   - name: a certificate is renewed late, a load balancer comes back, and a conflict is decided
     interval: 1m
     input_series:

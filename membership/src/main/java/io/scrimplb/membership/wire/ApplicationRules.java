@@ -4,6 +4,7 @@ import io.scrimplb.membership.Application;
 import io.scrimplb.membership.ApplicationOptions;
 import io.scrimplb.membership.Branch;
 import io.scrimplb.membership.NamedEndpoint;
+import io.scrimplb.seed.io.IpLiteral;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -116,7 +117,10 @@ public final class ApplicationRules {
             if (tls.insecure() && tls.ca() != null) {
                 return Optional.of("'insecure' cannot be combined with 'ca', because the CA would be ignored");
             }
-            if (tls.serverName() != null && (tls.serverName().startsWith("*") || !isDomain(tls.serverName()))) {
+            if (tls.serverName() != null
+                    && (tls.serverName().startsWith("*")
+                            || tls.serverName().startsWith("[")
+                            || !isDomain(tls.serverName()))) {
                 return Optional.of("server-name is not a lower-case host name");
             }
             if (mismatch(PEM, tls.ca())) {
@@ -180,8 +184,11 @@ public final class ApplicationRules {
         return Optional.empty();
     }
 
-    /** Returns whether the string is a lower-case host name, optionally prefixed with {@code *.}. */
+    /** Returns whether the string is a lower-case host name, optionally prefixed with {@code *.}, or an IP address. */
     static boolean isDomain(String domain) {
+        if (domain.startsWith("[")) {
+            return IpLiteral.parseHost(domain).isPresent();
+        }
         if (domain.length() > WireLimits.DOMAIN_CHARS) {
             return false;
         }

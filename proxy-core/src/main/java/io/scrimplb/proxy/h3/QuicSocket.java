@@ -11,6 +11,7 @@ import io.netty.channel.socket.DatagramPacket;
 import io.netty.handler.codec.quic.QuicChannel;
 import io.netty.handler.codec.quic.QuicChannelOption;
 import io.netty.handler.codec.quic.QuicServerCodecBuilder;
+import io.netty.handler.codec.quic.QuicSslContext;
 import io.scrimplb.proxy.h2.H2Limits;
 import io.scrimplb.proxy.h2.H2Resources;
 import io.scrimplb.proxy.telemetry.DropReason;
@@ -299,7 +300,11 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
         }
         // Start new handshakes only if we can accept more connections. A handshake in progress may continue; the limits
         // are checked again later.
-        return own || (!port.drains() && hasRoom(loop) && port.tls().first() != null) ? null : DropReason.LIMIT;
+        return own || (!port.drains() && hasRoom(loop) && firstContext() != null) ? null : DropReason.LIMIT;
+    }
+
+    private @Nullable QuicSslContext firstContext() {
+        return port.tls().first(socket.channel().localAddress().getAddress());
     }
 
     static boolean hasRoom(Loop loop) {
@@ -327,7 +332,7 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
     private ChannelHandler codec(ConnectionIds own) {
         return new QuicServerCodecBuilder()
                 .sslEngineProvider(
-                        connection -> Objects.requireNonNull(port.tls().first()).newEngine(connection.alloc()))
+                        connection -> Objects.requireNonNull(firstContext()).newEngine(connection.alloc()))
                 .localConnectionIdLength(ConnectionIds.LENGTH)
                 .connectionIdAddressGenerator(own)
                 .tokenHandler(own)

@@ -7,6 +7,7 @@ import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPipeline;
 import io.netty.handler.ssl.SslHandler;
+import io.netty.util.NetUtil;
 import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.routing.ListenerHandle;
 import io.scrimplb.proxy.routing.RouteTable;
@@ -20,12 +21,14 @@ import io.scrimplb.proxy.tls.ClientHelloReader;
 import io.scrimplb.proxy.tls.ServerCertificate;
 import io.scrimplb.proxy.tls.TlsContextFactory;
 import io.scrimplb.proxy.tls.TlsRecordDecoder;
+import io.scrimplb.proxy.transport.ClientAddresses;
 import io.scrimplb.proxy.transport.Footprint;
 import io.scrimplb.proxy.transport.LingeringClose;
 import io.scrimplb.proxy.transport.Loop;
 import io.scrimplb.proxy.transport.SweepableHandler;
 import java.io.IOException;
-import java.util.Objects;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -145,7 +148,10 @@ final class ClientHelloHandler extends SweepableHandler {
         Snapshot snapshot = resources.context().snapshot();
         CertificateTable table = snapshot.certificates();
         boolean challenge = hello.isAcmeChallenge();
-        ServerCertificate certificate = challenge ? table.challenge(hello.serverName()) : table.find(hello);
+        InetSocketAddress local = ClientAddresses.of(ctx.channel()).local();
+        ServerCertificate certificate = challenge
+                ? table.challenge(hello.serverName())
+                : table.find(hello, local == null ? null : local.getAddress());
         if (!(challenge && certificate != null) && BannedConnections.isBanned(ctx.channel(), resources.context())) {
             bytes.release();
             resources.context().unattributed().error(loop.index(), ErrorCause.BANNED);
@@ -169,9 +175,7 @@ final class ClientHelloHandler extends SweepableHandler {
             return;
         }
         RouteTable routes = snapshot.routes(listener);
-        boolean asks = !challenge
-                && routes != null
-                && routes.needsClientCertificate(Objects.requireNonNullElse(hello.serverName(), ""));
+        boolean asks = !challenge && routes != null && needsClientCertificate(routes, hello.serverName(), certificate);
         loop.memory().charge(Footprint.TLS + ClientHandshake.footprint(asks));
         TlsRecordDecoder records = new TlsRecordDecoder();
         SslHandler engine;
@@ -197,6 +201,21 @@ final class ClientHelloHandler extends SweepableHandler {
         if (!ctx.isRemoved()) {
             pipeline.remove(this);
         }
+    }
+
+    /** A client that sends no server name may be asking for any IP address in the server's certificate. */
+    private static boolean needsClientCertificate(
+            RouteTable routes, @Nullable String serverName, ServerCertificate certificate) {
+        if (serverName != null) {
+            return routes.needsClientCertificate(serverName);
+        }
+        for (InetAddress address : certificate.addresses()) {
+            String host = NetUtil.toAddressString(address);
+            if (routes.needsClientCertificate(host.contains(":") ? "[" + host + "]" : host)) {
+                return true;
+            }
+        }
+        return routes.needsClientCertificate("");
     }
 
     /** Starts relaying the connection without decryption. Returns false if the host does not use passthrough. */

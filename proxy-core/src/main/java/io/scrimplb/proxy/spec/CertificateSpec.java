@@ -9,7 +9,7 @@ import java.util.List;
  *
  * <p>The proxy picks a certificate that covers the requested server name, preferring an exact match to a wildcard. If
  * several matches have the same key type, the first wins. If nothing matches, the proxy uses the first certificate in
- * the spec.
+ * the spec. For a client that sends no server name, it prefers a certificate for the IP address.
  *
  * @param name a label for error messages and the status, such as the file path
  * @param chain the leaf certificate followed by any intermediates; must not be empty

@@ -105,30 +105,21 @@ public final class CertificateValidator {
         return names;
     }
 
-    /**
-     * Returns whether a certificate lists the IP address among its subject alternative names.
-     *
-     * @param address the address as text, in brackets if it is IPv6
-     */
-    public static boolean isForAddress(X509Certificate leaf, String address) {
+    /** Returns the IP addresses among a certificate's subject alternative names. */
+    public static Set<InetAddress> addresses(X509Certificate leaf) {
+        Set<InetAddress> addresses = new LinkedHashSet<>();
         try {
             Collection<List<?>> alternatives = leaf.getSubjectAlternativeNames();
-            String bare = address.startsWith("[") ? address.substring(1, address.length() - 1) : address;
-            if (alternatives == null || !bare.matches("[0-9.]+|[0-9a-fA-F:.]*:[0-9a-fA-F:.]*")) {
-                return false;
-            }
-            // The address is a literal, so this does no DNS lookup.
-            InetAddress wanted = InetAddress.getByName(bare);
-            for (List<?> alternative : alternatives) {
-                if (Integer.valueOf(IP_ADDRESS).equals(alternative.get(0))
-                        && wanted.equals(InetAddress.getByName(String.valueOf(alternative.get(1))))) {
-                    return true;
+            for (List<?> alternative : alternatives == null ? List.<List<?>>of() : alternatives) {
+                if (Integer.valueOf(IP_ADDRESS).equals(alternative.get(0))) {
+                    // The address is a literal, so this does no DNS lookup.
+                    addresses.add(InetAddress.getByName(String.valueOf(alternative.get(1))));
                 }
             }
         } catch (CertificateParsingException | UnknownHostException e) {
-            return false;
+            return Set.of();
         }
-        return false;
+        return addresses;
     }
 
     private static void add(String name, Set<String> names) {

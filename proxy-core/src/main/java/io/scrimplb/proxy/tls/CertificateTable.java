@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.tls;
 
+import java.net.InetAddress;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -11,6 +12,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>For {@code www.example.com}, the table tries that name, then {@code *.example.com} (RFC 6125, 6.4.3), and then the
  * default. The default is the first configured certificate. Certificates that the client does not support are skipped.
+ *
+ * <p>A client that connects to an IP address sends no name (RFC 6066, 3), so it gets the certificate for the local
+ * address of the connection. Behind NAT, the local address is not the address that the client used. The table therefore
+ * falls back to the first certificate that has an address of the same family and no host name, and then to the default.
  *
  * <p>EC certificates are preferred to RSA, because they need a tenth of the CPU time.
  */
@@ -46,6 +51,11 @@ public final class CertificateTable {
     /** Wildcard certificates, keyed by the name without the leading {@code *.} prefix. */
     private final Map<String, Choice> wildcards = new HashMap<>();
 
+    private final Map<InetAddress, Choice> byAddress = new HashMap<>();
+
+    /** The certificates for clients that arrive through NAT, keyed by the length of an address in bytes. */
+    private final Map<Integer, Choice> byFamily = new HashMap<>();
+
     private final Choice byDefault;
     private final @Nullable ServerCertificate first;
     private final Map<String, ServerCertificate> challenges;
@@ -65,6 +75,13 @@ public final class CertificateTable {
         this.http2 = http2;
         Choice fallback = NONE;
         for (ServerCertificate certificate : certificates) {
+            for (InetAddress address : certificate.addresses()) {
+                byAddress.put(address, byAddress.getOrDefault(address, NONE).with(certificate));
+                if (certificate.names().isEmpty()) {
+                    int family = address.getAddress().length;
+                    byFamily.put(family, byFamily.getOrDefault(family, NONE).with(certificate));
+                }
+            }
             for (String name : certificate.names()) {
                 if (name.startsWith("*.")) {
                     wildcards.merge(name.substring(2), NONE.with(certificate), (old, one) -> old.with(certificate));
@@ -98,8 +115,10 @@ public final class CertificateTable {
     /**
      * Returns the best certificate for a client, or null if the table is empty. If none is suitable, returns the first
      * certificate to let the handshake fail with a proper alert.
+     *
+     * @param local the address to which the client connected, or null if it is unknown
      */
-    public @Nullable ServerCertificate find(ClientHello hello) {
+    public @Nullable ServerCertificate find(ClientHello hello, @Nullable InetAddress local) {
         String name = hello.serverName();
         if (name != null) {
             ServerCertificate found = exact.getOrDefault(name, NONE).suiting(hello);
@@ -109,6 +128,12 @@ public final class CertificateTable {
                         ? null
                         : wildcards.getOrDefault(name.substring(dot + 1), NONE).suiting(hello);
             }
+            if (found != null) {
+                return found;
+            }
+        } else if (local != null) {
+            Choice translated = byFamily.getOrDefault(local.getAddress().length, NONE);
+            ServerCertificate found = byAddress.getOrDefault(local, translated).suiting(hello);
             if (found != null) {
                 return found;
             }

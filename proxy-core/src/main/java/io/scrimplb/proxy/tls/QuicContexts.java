@@ -3,6 +3,7 @@ package io.scrimplb.proxy.tls;
 import io.netty.handler.codec.quic.BoringSSLContextOption;
 import io.netty.handler.codec.quic.QuicSslContext;
 import io.netty.handler.codec.quic.QuicSslContextBuilder;
+import java.net.InetAddress;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
@@ -14,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * The TLS contexts of a QUIC port, one per certificate. QUIC uses the same certificates as TCP. Contexts are created on
  * first use and freed on garbage collection. Early data is disabled because it can be replayed (RFC 8470). Thread-safe.
  *
- * <p>A handshake starts with the default certificate's context, and switches to another once the client has named a
+ * <p>A handshake starts with the context for its local address, and switches to another once the client has named a
  * host. The switch changes the certificate, but not the settings for key exchange and session tickets. All contexts
  * must therefore have the same settings.
  */
@@ -39,27 +40,34 @@ public final class QuicContexts {
     }
 
     /**
-     * Returns the TLS context of the default certificate, or null if there is no certificate. Every handshake uses this
-     * context until the server name is known.
+     * Returns the TLS context for a client that names no host, or null if there is no certificate. Every handshake
+     * uses this context until the server name is known.
+     *
+     * @param local the address to which the client connected
      */
-    public @Nullable QuicSslContext first() {
-        return context("");
+    public @Nullable QuicSslContext first(InetAddress local) {
+        return context("", local);
     }
 
     @SuppressWarnings("NullAway") // Null makes Netty end the handshake.
-    private QuicSslContext named(@Nullable String sent) {
+    private QuicSslContext named(@Nullable String sent, ServerCertificate initial) {
         String host = sent == null ? "" : Objects.requireNonNullElse(ClientHelloParser.hostName(sent), "");
-        return onlyTcp.test(host) ? null : context(host);
+        if (onlyTcp.test(host)) {
+            return null;
+        }
+        // Without a valid name, keep the certificate that was chosen for the local address.
+        return host.isEmpty() ? context(certificates.get(), initial) : context(host, null);
     }
 
-    private @Nullable QuicSslContext context(String host) {
+    private @Nullable QuicSslContext context(String host, @Nullable InetAddress local) {
         CertificateTable table = certificates.get();
         // The choice of certificate depends on the algorithms in the ClientHello, which Netty does not expose for QUIC.
         // Assume those of a typical browser. That is safe, because every QUIC client supports EC certificates.
-        ServerCertificate certificate = table.find(ClientHello.ofBrowser(host));
-        if (certificate == null) {
-            return null;
-        }
+        ServerCertificate certificate = table.find(ClientHello.ofBrowser(host), local);
+        return certificate == null ? null : context(table, certificate);
+    }
+
+    private QuicSslContext context(CertificateTable table, ServerCertificate certificate) {
         Cache present = cache;
         if (present.table != table) {
             present = new Cache(table, new ConcurrentHashMap<>());
@@ -76,7 +84,7 @@ public final class QuicContexts {
                 .earlyData(false)
                 .sessionCacheSize(CertificateContextFactory.MAX_SESSIONS)
                 .sessionTimeout(TicketKeys.ROTATION.toSeconds())
-                .sni(this::named)
+                .sni(sent -> named(sent, certificate))
                 .build();
     }
 

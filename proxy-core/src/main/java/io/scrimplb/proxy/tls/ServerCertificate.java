@@ -3,9 +3,11 @@ package io.scrimplb.proxy.tls;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslHandler;
+import io.netty.util.NetUtil;
 import io.netty.util.ReferenceCountUtil;
 import io.scrimplb.proxy.spec.CertificateSpec;
 import io.scrimplb.proxy.spec.CertificateValidator;
+import java.net.InetAddress;
 import java.security.cert.X509Certificate;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
@@ -19,6 +21,7 @@ import org.jspecify.annotations.Nullable;
 public final class ServerCertificate {
     private final CertificateSpec spec;
     private final Set<String> names;
+    private final Set<InetAddress> addresses;
     private final KeyKind kind;
     private final SslContext context;
     private final Supplier<SslContext> askingFactory;
@@ -34,6 +37,7 @@ public final class ServerCertificate {
         this.askingFactory = askingFactory;
         this.spec = spec;
         this.names = names;
+        this.addresses = CertificateValidator.addresses(spec.chain().get(0));
         this.kind = kind;
         this.context = context;
     }
@@ -55,8 +59,9 @@ public final class ServerCertificate {
      */
     public boolean isFor(String host) {
         String name = ClientHelloParser.hostName(host);
+        InetAddress address = NetUtil.createInetAddressFromIpAddressString(host);
         return name == null
-                ? CertificateValidator.isForAddress(leaf(), host)
+                ? address != null && addresses.contains(address)
                 : names.contains(name) || names.contains("*" + name.substring(Math.max(0, name.indexOf('.'))));
     }
 
@@ -67,6 +72,11 @@ public final class ServerCertificate {
     /** Names in the certificate, in lower case. Wildcards keep their star. */
     public Set<String> names() {
         return names;
+    }
+
+    /** Returns the IP addresses in the certificate. */
+    public Set<InetAddress> addresses() {
+        return addresses;
     }
 
     boolean isCurve() {

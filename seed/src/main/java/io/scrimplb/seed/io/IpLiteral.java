@@ -2,6 +2,8 @@ package io.scrimplb.seed.io;
 
 import java.net.InetAddress;
 import java.net.UnknownHostException;
+import java.util.Collections;
+import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
@@ -60,5 +62,31 @@ public final class IpLiteral {
     /** Formats a host name or an IP address as {@code host:port}, with brackets around an IPv6 address. */
     public static String withPort(String host, int port) {
         return (host.indexOf(':') < 0 ? host : "[" + host + "]") + ":" + port;
+    }
+
+    /**
+     * Formats an address as browsers write it in a URL and in the {@code Host} header. An IPv6 address is in brackets,
+     * has no zone, and omits its longest run of zeros (RFC 5952, 4).
+     */
+    public static String toHost(InetAddress address) {
+        String text = fromBytes(address.getAddress()).getHostAddress();
+        if (text.indexOf(':') < 0) {
+            return text;
+        }
+        List<String> groups = List.of(text.split(":", -1));
+        for (int zeros = groups.size(); zeros > 1; zeros--) {
+            int start = Collections.indexOfSubList(groups, Collections.nCopies(zeros, "0"));
+            if (start >= 0) {
+                return "[" + String.join(":", groups.subList(0, start)) + "::"
+                        + String.join(":", groups.subList(start + zeros, groups.size())) + "]";
+            }
+        }
+        return "[" + text + "]";
+    }
+
+    /** Parses the output of {@link #toHost}. Returns empty for a name, and for any other spelling of an address. */
+    public static Optional<InetAddress> parseHost(String host) {
+        Optional<InetAddress> address = parse(host);
+        return address.isPresent() && toHost(address.get()).equals(host) ? address : Optional.empty();
     }
 }

@@ -19,6 +19,8 @@ import java.util.Optional;
  * @param dnsHook a program that creates the DNS-01 records instead
  * @param check whether to verify before ordering that the name points to this load balancer
  * @param httpPort the port to which the CA connects for HTTP-01, from 1 to 65535
+ * @param externalAccount the credentials for a CA that requires external account binding
+ * @param profile the certificate profile to order; empty for the CA's default
  */
 public record AcmeConfig(
         Optional<String> email,
@@ -28,7 +30,9 @@ public record AcmeConfig(
         Optional<Path> dnsHook,
         Challenge challenge,
         boolean check,
-        int httpPort)
+        int httpPort,
+        Optional<ExternalAccount> externalAccount,
+        Optional<String> profile)
         implements RoutingHints {
     /**
      * Returns the {@code acme} section of the configuration file, or default settings if there is none. A missing
@@ -45,12 +49,26 @@ public record AcmeConfig(
                         Optional.empty(),
                         Challenge.AUTO,
                         true,
-                        80));
+                        80,
+                        Optional.empty(),
+                        Optional.empty()));
     }
 
     @Override
     public Optional<TlsConfig.Ordering> certificateOrdering() {
         return Optional.of(new TlsConfig.Ordering(email, directory.map(URI::getHost)));
+    }
+
+    /**
+     * The credentials that bind an ACME account to a customer account at the CA (RFC 8555, 7.3.4).
+     *
+     * @param hmacKey the secret key in base64url, which {@link #toString} omits
+     */
+    public record ExternalAccount(String keyId, String hmacKey) {
+        @Override
+        public String toString() {
+            return "ExternalAccount[" + keyId + "]";
+        }
     }
 
     /** How to prove control of a host name. */

@@ -9,6 +9,7 @@ import io.scrimplb.app.core.config.ScrimpSchema;
 import io.scrimplb.app.core.config.TlsSchema;
 import io.scrimplb.app.core.dnsprovider.ChallengeDns;
 import io.scrimplb.app.model.problem.ValueOrigin;
+import io.scrimplb.app.model.schema.BadValueException;
 import io.scrimplb.app.model.schema.ConfigNode.Mapping;
 import io.scrimplb.app.model.schema.ConfigNode.Scalar;
 import io.scrimplb.app.model.schema.HostPort;
@@ -18,9 +19,11 @@ import io.scrimplb.app.model.schema.ProblemList;
 import io.scrimplb.app.model.schema.ScalarTypes;
 import io.scrimplb.app.model.schema.ValueType.ListType;
 import io.scrimplb.app.model.schema.ValueType.ObjectType;
+import io.scrimplb.app.model.schema.ValueType.ScalarType;
 import io.scrimplb.app.model.schema.Values;
 import java.net.URI;
 import java.nio.file.Path;
+import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -80,9 +83,28 @@ public final class AcmeSchema implements ConfigSection {
                     "Port to which the CA connects for http-01. Public CAs always use port 80.")
             .defaultsTo("80");
 
+    private static final Key<String> KEY_ID = Key.of(
+                    "key-id", DnsProviderSchema.BEARER, "Key identifier that the CA gave you.")
+            .mandatory();
+    private static final Key<String> HMAC_KEY = Key.of(
+                    "hmac-key", new ScalarType<>("Base64", AcmeSchema::parseHmacKey), "HMAC key that the CA gave you.")
+            .mandatory()
+            .masked();
+    private static final Key<Values> EAB = Key.of(
+                    "eab",
+                    ObjectType.optional(KEY_ID, HMAC_KEY),
+                    "Credentials for external account binding, which CAs such as ZeroSSL require. They are used only to"
+                            + " create the account.")
+            .masked();
+    private static final Key<String> PROFILE = Key.of(
+            "profile",
+            DnsProviderSchema.BEARER,
+            "Certificate profile to order, such as 'tlsserver' or 'shortlived'. IP addresses always use"
+                    + " 'shortlived' if the CA offers it. Default: the CA chooses.");
+
     private static final Key<Values> ACME = Key.of(
             "acme",
-            ObjectType.optional(EMAIL, TERMS, DIRECTORY, CA, DNS, DNS_HOOK, CHALLENGE, CHECK, HTTP_PORT),
+            ObjectType.optional(EMAIL, TERMS, DIRECTORY, CA, EAB, PROFILE, DNS, DNS_HOOK, CHALLENGE, CHECK, HTTP_PORT),
             "Orders certificates automatically, from Let's Encrypt by default. Changing these settings requires a"
                     + " restart.");
 
@@ -116,6 +138,12 @@ public final class AcmeSchema implements ConfigSection {
             TlsSchema.checkAccount(acme, problems);
         }
         acme.find(DNS).ifPresent(dns -> DnsProviderSchema.check(dns, DNS_PROVIDER, problems));
+        if (acme.has(EAB) && !acme.has(DIRECTORY)) {
+            problems.add(
+                    acme.origin(EAB),
+                    acme.path(DIRECTORY),
+                    "is required with 'eab'; set it to the ACME URL of the CA that gave you the credentials");
+        }
         if (acme.has(DNS) && acme.has(DNS_HOOK)) {
             problems.add(acme, DNS_HOOK, "cannot be used together with 'dns'; remove one of the two");
         }
@@ -165,6 +193,21 @@ public final class AcmeSchema implements ConfigSection {
                 acme.find(DNS_HOOK),
                 acme.need(CHALLENGE),
                 acme.need(CHECK),
-                acme.need(HTTP_PORT));
+                acme.need(HTTP_PORT),
+                acme.find(EAB).map(eab -> new AcmeConfig.ExternalAccount(eab.need(KEY_ID), eab.need(HMAC_KEY))),
+                acme.find(PROFILE));
+    }
+
+    /** Converts a key in either Base64 alphabet to base64url. The error message never quotes the key. */
+    private static String parseHmacKey(String text) throws BadValueException {
+        String key = text.strip().replace('+', '-').replace('/', '_');
+        try {
+            if (Base64.getUrlDecoder().decode(key).length == 0) {
+                throw new BadValueException("is empty");
+            }
+            return key;
+        } catch (IllegalArgumentException e) {
+            throw new BadValueException("must be Base64, exactly as the CA shows it");
+        }
     }
 }

@@ -1,9 +1,11 @@
 package io.scrimplb.app.acme.order;
 
+import io.scrimplb.app.acme.config.AcmeConfig;
 import io.scrimplb.app.core.certificates.JdkCrypto;
 import io.scrimplb.app.core.certificates.SelfSignedCertificate;
 import io.scrimplb.membership.trust.CertificateWriter;
 import io.scrimplb.membership.trust.DerWriter;
+import io.scrimplb.seed.io.IpLiteral;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.math.BigInteger;
@@ -22,17 +24,22 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Base64;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 import org.shredzone.acme4j.AccountBuilder;
+import org.shredzone.acme4j.Identifier;
 import org.shredzone.acme4j.Login;
 import org.shredzone.acme4j.Order;
+import org.shredzone.acme4j.OrderBuilder;
 import org.shredzone.acme4j.RenewalInfo;
 import org.shredzone.acme4j.Session;
 import org.shredzone.acme4j.connector.Connection;
 import org.shredzone.acme4j.connector.NetworkSettings;
 import org.shredzone.acme4j.connector.Resource;
 import org.shredzone.acme4j.exception.AcmeException;
+import org.shredzone.acme4j.exception.AcmeUnauthorizedException;
 import org.shredzone.acme4j.provider.GenericAcmeProvider;
 import org.shredzone.acme4j.toolbox.JSONBuilder;
 
@@ -55,6 +62,9 @@ final class AcmeClient {
 
     private static final int ATTRIBUTES_TAG = 0;
 
+    /** The only profile with which Let's Encrypt issues certificates for IP addresses. */
+    private static final String ADDRESS_PROFILE = "shortlived";
+
     private final AcmeSettings settings;
     private volatile String email;
     private @Nullable Session session;
@@ -68,13 +78,62 @@ final class AcmeClient {
      * Returns the account for a key pair, creating the account if necessary. The request agrees to the CA's terms of
      * service, so call this only with the operator's consent.
      */
-    AcmeAccount createAccount(KeyPair pair, Instant now) throws AcmeException, IOException {
-        Login login = new AccountBuilder()
-                .addEmail(email)
-                .agreeToTermsOfService()
-                .useKeyPair(pair)
-                .createLogin(session());
+    AcmeAccount createAccount(KeyPair pair, Instant now) throws AcmeException, IOException, OrderFailure {
+        AccountBuilder builder =
+                new AccountBuilder().addEmail(email).agreeToTermsOfService().useKeyPair(pair);
+        if (settings.externalAccount().isPresent()) {
+            AcmeConfig.ExternalAccount external = settings.externalAccount().get();
+            // By default, acme4j derives the algorithm from the length of the key, but some CAs accept only HS256.
+            builder.withKeyIdentifier(external.keyId(), external.hmacKey()).withMacAlgorithm("HS256");
+        } else if (session().getMetadata().isExternalAccountRequired()) {
+            throw OrderFailure.local("the CA requires external account binding; set acme.eab.key-id and"
+                            + " acme.eab.hmac-key to the credentials from your account at the CA")
+                    .forAllHosts();
+        }
+        Login login;
+        try {
+            login = builder.createLogin(session());
+        } catch (AcmeUnauthorizedException e) {
+            if (settings.externalAccount().isEmpty()) {
+                throw e;
+            }
+            throw OrderFailure.authority("the account was refused, so check the credentials in acme.eab; "
+                            + OrderFailure.text(e.getProblem()))
+                    .forAllHosts();
+        }
         return new AcmeAccount(login.getAccountLocation(), pair, now);
+    }
+
+    /** Prepares an order for a host name or an IP address, with the appropriate profile. */
+    OrderBuilder newOrder(Login login, String host) throws AcmeException, IOException, OrderFailure {
+        OrderBuilder builder = login.newOrder().identifier(identifier(host));
+        chooseProfile(host, settings.profile(), session().getMetadata().getProfiles())
+                .ifPresent(builder::profile);
+        return builder;
+    }
+
+    static Identifier identifier(String host) {
+        // Identifier.ip would write all zeros of an IPv6 address, but RFC 8738, 3 requires the compressed form.
+        return IpLiteral.parseHost(host).isPresent()
+                ? new Identifier(Identifier.TYPE_IP, IpLiteral.withoutBrackets(host))
+                : Identifier.dns(host);
+    }
+
+    /**
+     * Returns the profile to order for a host, or empty to let the CA choose.
+     *
+     * @throws OrderFailure if the CA does not offer the configured profile
+     */
+    static Optional<String> chooseProfile(String host, Optional<String> configured, Set<String> offered)
+            throws OrderFailure {
+        if (IpLiteral.parseHost(host).isPresent() && offered.contains(ADDRESS_PROFILE)) {
+            return Optional.of(ADDRESS_PROFILE);
+        }
+        if (configured.isPresent() && !offered.contains(configured.get())) {
+            throw OrderFailure.local("the CA does not offer the profile '" + configured.get() + "'; remove acme.profile"
+                    + (offered.isEmpty() ? "" : ", or set it to one of: " + String.join(", ", new TreeSet<>(offered))));
+        }
+        return configured;
     }
 
     Login login(AcmeAccount account) throws IOException {

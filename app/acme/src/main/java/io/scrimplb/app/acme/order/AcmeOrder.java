@@ -184,7 +184,7 @@ final class AcmeOrder {
     }
 
     /** Resumes the pending order if possible, and otherwise creates a new order. */
-    private Order order(Login login) throws AcmeException, IOException, InterruptedException {
+    private Order order(Login login) throws AcmeException, IOException, OrderFailure, InterruptedException {
         Optional<Order> underWay = resume(login);
         if (underWay.isPresent()) {
             LOG.info("resuming the order for {}", host);
@@ -195,7 +195,7 @@ final class AcmeOrder {
                 : Optional.empty();
         Order order;
         try {
-            OrderBuilder builder = login.newOrder().domain(host);
+            OrderBuilder builder = context.authority().newOrder(login, host);
             replaces.ifPresent(builder::replaces);
             order = builder.create();
         } catch (AcmeServerException e) {
@@ -207,7 +207,7 @@ final class AcmeOrder {
                             + " instead",
                     host,
                     e.getMessage());
-            order = login.newOrder().domain(host).create();
+            order = context.authority().newOrder(login, host).create();
         }
         context.ordered(host, order.getLocation().toString());
         return order;
@@ -223,8 +223,7 @@ final class AcmeOrder {
             boolean usable = isUsable(
                     order.getStatus(),
                     keys.get(host, order.getLocation().toString()).isPresent());
-            boolean sameHost = order.getIdentifiers().size() == 1
-                    && order.getIdentifiers().get(0).getDomain().equals(host);
+            boolean sameHost = order.getIdentifiers().equals(List.of(AcmeClient.identifier(host)));
             boolean inTime = order.getExpires().map(context.now()::isBefore).orElse(true);
             return usable && sameHost && inTime ? Optional.of(order) : Optional.empty();
         } catch (AcmeServerException | AcmeProtocolException | MalformedURLException | IllegalArgumentException e) {

@@ -20,8 +20,13 @@ public enum AcmeProblem implements ProblemCode {
     ACME_HOST_IS_ADDRESS(error(
             "certificate",
             "No certificate can be ordered for {name}",
-            "{name} is an IP address, and certificates are ordered only for domain names.",
-            "Use a domain name, or provide a certificate file.")),
+            "{name} is a private or reserved IP address, for which no public CA issues certificates.",
+            "Use a domain name or a public address, or provide a certificate file.")),
+    ACME_ADDRESS_NOT_GRANTED(error(
+            "certificate",
+            "No certificate can be ordered for {name}",
+            "{name} is an IP address, and the token of the application's backend does not list it.",
+            "Use a domain name, or give the backend a token that lists the address among its domains.")),
     ACME_HOST_PRIVATE(error(
             "certificate",
             "No certificate can be ordered for {name}",

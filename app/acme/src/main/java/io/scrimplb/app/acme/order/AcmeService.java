@@ -146,6 +146,7 @@ public final class AcmeService implements Feature {
     private void viewChanged(PeerView view) {
         wait.viewChanged(!view.others().isEmpty());
         workers.events().execute(() -> {
+            publisher.setAdvertisedAddress(view.self().address().getAddress());
             sharing.view(view);
             updateAwaited();
         });

@@ -24,6 +24,8 @@ import java.util.regex.Pattern;
  * @param challenge how to prove control of a host
  * @param check whether to verify before ordering that the host points to this cluster and responds
  * @param httpPort the port on which the CA fetches HTTP-01 challenges; always 80 for public CAs
+ * @param externalAccount the credentials for a CA that requires external account binding
+ * @param profile the certificate profile to order; empty for the CA's default
  * @param state the directory for the account, the certificates and the ledger
  */
 public record AcmeSettings(
@@ -34,6 +36,8 @@ public record AcmeSettings(
         AcmeConfig.Challenge challenge,
         boolean check,
         int httpPort,
+        Optional<AcmeConfig.ExternalAccount> externalAccount,
+        Optional<String> profile,
         Path state) {
     /** The hosts of well-known public CAs. They remain public even if {@code acme.ca} names a file with their roots. */
     private static final Pattern PUBLIC_AUTHORITY =
@@ -57,6 +61,8 @@ public record AcmeSettings(
                 acme.challenge(),
                 acme.check(),
                 acme.httpPort(),
+                acme.externalAccount(),
+                acme.profile(),
                 tls.statePath());
     }
 

@@ -7,8 +7,11 @@ import io.scrimplb.app.core.certificates.CertificateSource;
 import io.scrimplb.app.core.process.CoreProblem;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.membership.Claims;
+import io.scrimplb.seed.io.IpLiteral;
+import java.net.InetAddress;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -25,6 +28,7 @@ final class CertificatePublisher {
     private final AcmeState state;
     private final AcmeSettings settings;
     private Map<String, Claims> held = Map.of();
+    private Optional<InetAddress> advertised = Optional.empty();
     private boolean stale;
 
     CertificatePublisher(CertificateRegistry registry, AcmeState state, AcmeSettings settings) {
@@ -41,6 +45,12 @@ final class CertificatePublisher {
     void held(Map<String, Claims> hosts) {
         stale |= !hosts.equals(held);
         held = hosts;
+    }
+
+    /** Sets the address at which the other members reach this load balancer. */
+    void setAdvertisedAddress(InetAddress address) {
+        advertised = Optional.of(address);
+        stale = true;
     }
 
     Optional<Claims> rights(String host) {
@@ -71,7 +81,8 @@ final class CertificatePublisher {
         Set<String> files = registry.hostsOfValid(CertificateSource.FILE);
         Set<String> valid = state.certificates().validHosts(state.now());
         state.wanted(WantedCertificates.of(
-                held.keySet(), files, valid, settings.dns().isPresent(), settings.hasPrivateAuthority()));
+                        held.keySet(), files, valid, settings.dns().isPresent(), settings.hasPrivateAuthority())
+                .withOnlyGrantedAddresses(held));
         List<CertificateEntry> entries = new ArrayList<>();
         Set<String> shown = new HashSet<>();
         for (IssuedCertificate certificate : state.certificates().all()) {
@@ -94,6 +105,7 @@ final class CertificatePublisher {
                 entries.add(CertificateEntry.missing(host, why));
             }
         });
+        entries.sort(Comparator.comparingInt(entry -> rank(entry.name())));
         registry.replace(CertificateSource.ACME, entries);
         publishChallenges();
     }
@@ -109,6 +121,21 @@ final class CertificatePublisher {
     static boolean isShown(String host, boolean wanted, Set<String> files, Set<String> valid) {
         boolean covered = CertificateNames.covers(files, host) || valid.contains(CertificateNames.wildcard(host));
         return !covered || (wanted && valid.contains(host));
+    }
+
+    /**
+     * Ranks host names before IP addresses, because the first certificate is the default. Behind NAT, the proxy presents
+     * the first certificate for an address, so our own address precedes other addresses, and unused addresses are last.
+     */
+    private int rank(String host) {
+        Optional<InetAddress> address = IpLiteral.parseHost(host);
+        if (address.isEmpty()) {
+            return 0;
+        }
+        if (!state.wanted().hosts().contains(host)) {
+            return 3;
+        }
+        return address.equals(advertised) ? 1 : 2;
     }
 
     private Optional<Problem> problem(String host) {

@@ -56,7 +56,10 @@ final class CertificateSharing {
     record CheckRequest(int port, SharedChallenge.Http challenge) {
         /** The receiver builds a URL from these values, so only a host name and a port number are accepted. */
         CheckRequest {
-            if (!WantedCertificates.isIssuableName(challenge.host()) || port < 1 || port > 65_535) {
+            if (!WantedCertificates.isIssuableName(challenge.host())
+                    || IpLiteral.parse(challenge.host()).isPresent()
+                    || port < 1
+                    || port > 65_535) {
                 throw new IllegalArgumentException("not a host name with a port");
             }
         }

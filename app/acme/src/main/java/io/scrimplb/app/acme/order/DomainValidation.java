@@ -3,6 +3,7 @@ package io.scrimplb.app.acme.order;
 import io.scrimplb.app.acme.config.AcmeConfig;
 import io.scrimplb.app.model.schema.ConfigNames;
 import io.scrimplb.membership.Claims;
+import io.scrimplb.seed.io.IpLiteral;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.time.Duration;
@@ -48,7 +49,7 @@ final class DomainValidation {
 
     /**
      * Chooses the challenge type for a host. If no type is configured, successive attempts rotate through HTTP-01,
-     * TLS-ALPN-01 and DNS-01.
+     * TLS-ALPN-01 and DNS-01. An IP address never uses DNS-01 (RFC 8738, 7).
      *
      * @param streak the number of failures since the last success
      * @param provider whether {@code acme.dns} is set; if not, the rotation skips DNS-01
@@ -57,10 +58,11 @@ final class DomainValidation {
         if (host.startsWith("*.")) {
             return AcmeConfig.Challenge.DNS_01;
         }
-        if (configured != AcmeConfig.Challenge.AUTO) {
+        boolean address = IpLiteral.parseHost(host).isPresent();
+        if (configured != AcmeConfig.Challenge.AUTO && !(address && configured == AcmeConfig.Challenge.DNS_01)) {
             return configured;
         }
-        return switch (streak % (provider ? 3 : 2)) {
+        return switch (streak % (provider && !address ? 3 : 2)) {
             case 0 -> AcmeConfig.Challenge.HTTP_01;
             case 1 -> AcmeConfig.Challenge.TLS_ALPN_01;
             default -> AcmeConfig.Challenge.DNS_01;

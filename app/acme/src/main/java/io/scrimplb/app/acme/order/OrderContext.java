@@ -2,6 +2,7 @@ package io.scrimplb.app.acme.order;
 
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.trust.P256;
+import io.scrimplb.seed.io.IpLiteral;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.time.Instant;
@@ -62,7 +63,7 @@ final class OrderContext {
     }
 
     /** Returns the cluster's account, creating and sharing it if necessary. */
-    AcmeAccount account() throws AcmeException, IOException, InterruptedException {
+    AcmeAccount account() throws AcmeException, IOException, OrderFailure, InterruptedException {
         synchronized (accountLock) {
             Optional<AcmeAccount> known = workers.call(state::account);
             if (known.isPresent()) {
@@ -161,7 +162,8 @@ final class OrderContext {
         int port = settings.httpPort();
         List<String> others =
                 workers.call(() -> List.copyOf(state.members().participants().keySet()));
-        if (others.isEmpty()) {
+        // Other load balancers refuse to fetch from an IP address on our behalf.
+        if (others.isEmpty() || IpLiteral.parseHost(challenge.host()).isPresent()) {
             return check.fetch(challenge, port);
         }
         String other = others.get(ThreadLocalRandom.current().nextInt(others.size()));

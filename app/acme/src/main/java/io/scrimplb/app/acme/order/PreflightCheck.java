@@ -3,6 +3,7 @@ package io.scrimplb.app.acme.order;
 import io.scrimplb.seed.address.PrivateAddresses;
 import io.scrimplb.seed.io.BoundedHttpClient;
 import io.scrimplb.seed.io.IoErrorText;
+import io.scrimplb.seed.io.IpLiteral;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetAddress;
@@ -123,9 +124,12 @@ final class PreflightCheck {
         return resolved.stream()
                 .filter(address -> isForeign(address, own))
                 .findFirst()
-                .map(foreign -> host + " resolves to " + foreign.getHostAddress()
-                        + ", which is not one of the load balancers; correct the DNS record. If that address belongs"
-                        + " to your proxy, set acme.check to false");
+                .map(foreign -> IpLiteral.parseHost(host).isPresent()
+                        ? host + " is not an address of a load balancer. If it is forwarded to one, set acme.check"
+                                + " to false"
+                        : host + " resolves to " + foreign.getHostAddress()
+                                + ", which is not one of the load balancers; correct the DNS record. If that address belongs"
+                                + " to your proxy, set acme.check to false");
     }
 
     /**

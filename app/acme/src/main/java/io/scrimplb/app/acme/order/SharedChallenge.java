@@ -3,6 +3,9 @@ package io.scrimplb.app.acme.order;
 import io.scrimplb.app.core.certificates.SelfSignedCertificate;
 import io.scrimplb.membership.trust.DerWriter;
 import io.scrimplb.proxy.spec.ChallengeSpec;
+import io.scrimplb.seed.io.IpLiteral;
+import java.net.Inet4Address;
+import java.net.InetAddress;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Base64;
@@ -62,6 +65,16 @@ sealed interface SharedChallenge {
             }
         }
 
+        /** Returns the server name that the CA sends when it validates an IP address (RFC 8738, 6). */
+        private static String reverseName(InetAddress address) {
+            boolean ipv4 = address instanceof Inet4Address;
+            StringBuilder name = new StringBuilder(ipv4 ? "in-addr.arpa" : "ip6.arpa");
+            for (byte part : address.getAddress()) {
+                name.insert(0, ipv4 ? (part & 0xff) + "." : "%x.%x.".formatted(part & 0xf, (part >> 4) & 0xf));
+            }
+            return name.toString();
+        }
+
         static Alpn of(String host, byte[] digest) {
             return new Alpn(host, Base64.getEncoder().encodeToString(digest));
         }
@@ -71,7 +84,7 @@ sealed interface SharedChallenge {
             byte[] expected = DerWriter.bytesOf(
                     writer -> writer.octetString(Base64.getDecoder().decode(digest)));
             return new ChallengeSpec.TlsAlpn(
-                    host,
+                    IpLiteral.parseHost(host).map(Alpn::reverseName).orElse(host),
                     SelfSignedCertificate.make(
                             "challenge for " + host,
                             "ACME challenge",

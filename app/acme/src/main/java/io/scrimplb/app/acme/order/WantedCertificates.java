@@ -2,11 +2,17 @@ package io.scrimplb.app.acme.order;
 
 import io.scrimplb.app.core.certificates.CertificateNames;
 import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.membership.AddressRange;
+import io.scrimplb.membership.Claims;
+import io.scrimplb.seed.address.PrivateAddresses;
+import io.scrimplb.seed.io.IpLiteral;
+import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
@@ -14,6 +20,7 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * Lists which hosts should get an ACME certificate. Ineligible hosts are filtered out in advance, because failed orders
@@ -48,6 +55,24 @@ record WantedCertificates(SortedSet<String> hosts, SortedMap<String, Problem> re
             Pattern.compile("(?:[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?\\.)+[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?");
 
     private static final Pattern ALL_DIGITS = Pattern.compile("[0-9]+");
+
+    /** Networks that are neither private nor usable on the internet (RFC 6890). Public IPv6 is within 2000::/3. */
+    private static final List<AddressRange> RESERVED = Stream.of(
+                    "0.0.0.0/8",
+                    "192.0.0.0/24",
+                    "192.0.2.0/24",
+                    "198.18.0.0/15",
+                    "198.51.100.0/24",
+                    "203.0.113.0/24",
+                    "240.0.0.0/4",
+                    "::/3",
+                    "2001::/23",
+                    "2001:db8::/32",
+                    "3fff::/20",
+                    "4000::/2",
+                    "8000::/1")
+            .map(network -> AddressRange.parse(network).orElseThrow())
+            .toList();
 
     /** Top-level domains for which no ACME CA issues certificates (RFC 6761, 6762, 7686 and 3172). */
     private static final Set<String> NEVER = Set.of("localhost", "local", "invalid", "onion", "arpa");
@@ -98,12 +123,18 @@ record WantedCertificates(SortedSet<String> hosts, SortedMap<String, Problem> re
     /**
      * Checks whether a host is eligible for a certificate.
      *
-     * @param host a lower-case host name or wildcard
+     * @param host a lower-case host name, wildcard or IP address
      * @param dns whether DNS-01 challenges are available. Wildcards require them (RFC 8555, 8.4)
      * @param privateAuthority whether the operator runs a private CA
      * @return why the CA would refuse, or empty if the host is eligible
      */
     static Optional<Problem> refusal(String host, boolean dns, boolean privateAuthority) {
+        Optional<InetAddress> address = IpLiteral.parseHost(host);
+        if (address.isPresent()) {
+            return isEligible(address.get(), privateAuthority)
+                    ? Optional.empty()
+                    : Optional.of(AcmeProblem.ACME_HOST_IS_ADDRESS.about(host));
+        }
         boolean wildcard = host.startsWith(WILDCARD);
         String base = wildcard ? host.substring(WILDCARD.length()) : host;
         if (base.length() > MAX_CHARACTERS - CHALLENGE_LABEL_CHARACTERS
@@ -112,7 +143,7 @@ record WantedCertificates(SortedSet<String> hosts, SortedMap<String, Problem> re
         }
         String last = base.substring(base.lastIndexOf('.') + 1);
         if (ALL_DIGITS.matcher(last).matches()) {
-            return Optional.of(AcmeProblem.ACME_HOST_IS_ADDRESS.about(host));
+            return Optional.of(AcmeProblem.ACME_HOST_INVALID.about(host));
         }
         boolean reserved = NEVER.contains(last) && !base.endsWith(".home.arpa");
         if (reserved || (!privateAuthority && CertificateNames.isLocal(base))) {
@@ -124,13 +155,44 @@ record WantedCertificates(SortedSet<String> hosts, SortedMap<String, Problem> re
         return Optional.empty();
     }
 
+    private static boolean isEligible(InetAddress address, boolean privateAuthority) {
+        if (address.isAnyLocalAddress()
+                || address.isLoopbackAddress()
+                || address.isLinkLocalAddress()
+                || address.isMulticastAddress()) {
+            return false;
+        }
+        return privateAuthority
+                || (!PrivateAddresses.isPrivate(address)
+                        && RESERVED.stream().noneMatch(network -> network.contains(address)));
+    }
+
+    /**
+     * Returns a copy that refuses each IP address of a tenant whose token does not list that exact address. The
+     * certificate for an address is presented to all clients that send no server name, so it affects other tenants.
+     *
+     * @param rights the permissions of each host's owner
+     */
+    WantedCertificates withOnlyGrantedAddresses(Map<String, Claims> rights) {
+        var granted = new WantedCertificates(new TreeSet<>(hosts), new TreeMap<>(refused));
+        rights.forEach((host, owner) -> {
+            boolean denied = !owner.isOperator()
+                    && !owner.domains().contains(host)
+                    && IpLiteral.parseHost(host).isPresent();
+            if (denied && granted.hosts.remove(host) && granted.refused.size() < MAX_HOSTS) {
+                granted.refused.put(host, AcmeProblem.ACME_ADDRESS_NOT_GRANTED.about(host));
+            }
+        });
+        return granted;
+    }
+
     /** Returns whether any CA could issue a certificate for this host name or wildcard. */
     static boolean isIssuable(String host) {
         return refusal(host, true, true).isEmpty();
     }
 
     /**
-     * Returns whether {@code host} is a plain host name, not a wildcard, for which a public or private CA could issue a
+     * Returns whether {@code host} is a host name or address, not a wildcard, for which a public or private CA could issue a
      * certificate.
      */
     static boolean isIssuableName(String host) {

@@ -159,6 +159,20 @@ class AcmeConfigTest {
                 .isTrue();
     }
 
+    @Test
+    void theKeyForAccountBindingIsNeverShown() throws Exception {
+        String eab = "\"eab\": {\"key-id\": \"anna\", \"hmac-key\": \"hidden+/\"}";
+        AcmeConfig acme = AcmeConfig.of(config(eab + ", \"directory\": \"https://ca.example\""));
+
+        assertThat(acme.externalAccount()).contains(new AcmeConfig.ExternalAccount("anna", "hidden-_"));
+        assertThat(acme.toString()).doesNotContain("hidden");
+        assertThat(problem(eab)).contains("is required with 'eab'");
+        assertThat(problem(eab.replace('+', '!'))).contains("must be Base64").doesNotContain("hidden");
+        assertThat(problem("\"eab\": \"anna:hidden\""))
+                .contains("expected an object")
+                .doesNotContain("hidden");
+    }
+
     private LoadBalancerConfig config(String acme) throws ConfigException {
         return config(acme, "");
     }

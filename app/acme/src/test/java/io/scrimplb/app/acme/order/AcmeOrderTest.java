@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.membership.trust.P256;
 import java.security.KeyPair;
+import java.util.Optional;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.shredzone.acme4j.Status;
 
@@ -30,5 +32,21 @@ class AcmeOrderTest {
         assertThat(keys.get("shop.example.com", "https://authority.example/2")).isEmpty();
         keys.remove("shop.example.com");
         assertThat(keys.get("shop.example.com", "https://authority.example/1")).isEmpty();
+    }
+
+    @Test
+    void onlyAnAddressUsesTheShortLivedProfileByDefault() throws Exception {
+        Set<String> offered = Set.of("classic", "shortlived");
+
+        assertThat(AcmeClient.chooseProfile("1.2.3.4", Optional.empty(), offered))
+                .contains("shortlived");
+        assertThat(AcmeClient.chooseProfile("1.2.3.4", Optional.of("classic"), offered))
+                .contains("shortlived");
+        assertThat(AcmeClient.chooseProfile("1.2.3.4", Optional.empty(), Set.of()))
+                .isEmpty();
+        assertThat(AcmeClient.chooseProfile("example.com", Optional.empty(), offered))
+                .isEmpty();
+        assertThat(AcmeClient.chooseProfile("example.com", Optional.of("classic"), offered))
+                .contains("classic");
     }
 }

@@ -48,6 +48,8 @@ class AcmeServiceTest {
                 AcmeConfig.Challenge.AUTO,
                 false,
                 80,
+                Optional.empty(),
+                Optional.empty(),
                 directory);
         Clock clock = Clock.systemUTC();
         service = new AcmeService(

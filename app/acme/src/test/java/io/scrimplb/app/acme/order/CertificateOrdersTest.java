@@ -91,6 +91,8 @@ class CertificateOrdersTest {
                 challenge,
                 false,
                 80,
+                Optional.empty(),
+                Optional.empty(),
                 directory);
         InstantSource source = () -> now;
         state = new AcmeState(new StateDirectory(directory), source.withZone(ZoneOffset.UTC));

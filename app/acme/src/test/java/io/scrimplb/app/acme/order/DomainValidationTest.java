@@ -6,6 +6,7 @@ import io.scrimplb.app.acme.config.AcmeConfig;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.PortRange;
 import java.util.List;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -33,5 +34,15 @@ class DomainValidationTest {
     void autoTriesDnsAfterBothPortsIfThereIsAProvider(int failures, boolean provider, AcmeConfig.Challenge expected) {
         assertThat(DomainValidation.type(AcmeConfig.Challenge.AUTO, "a.test", failures, provider))
                 .isEqualTo(expected);
+    }
+
+    @Test
+    void anAddressIsNeverValidatedThroughDns() {
+        for (int streak = 0; streak < 6; streak++) {
+            for (AcmeConfig.Challenge configured : AcmeConfig.Challenge.values()) {
+                assertThat(DomainValidation.type(configured, "1.2.3.4", streak, true))
+                        .isNotEqualTo(AcmeConfig.Challenge.DNS_01);
+            }
+        }
     }
 }

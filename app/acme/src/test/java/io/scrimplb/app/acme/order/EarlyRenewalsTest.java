@@ -49,6 +49,8 @@ class EarlyRenewalsTest {
                 AcmeConfig.Challenge.AUTO,
                 false,
                 80,
+                Optional.empty(),
+                Optional.empty(),
                 directory);
         state = new AcmeState(new StateDirectory(directory), source.withZone(ZoneOffset.UTC));
         state.wanted(new WantedCertificates(new TreeSet<>(List.of(HOST)), new TreeMap<>()));

@@ -63,6 +63,8 @@ class OrderContextTest {
                 AcmeConfig.Challenge.AUTO,
                 true,
                 80,
+                Optional.empty(),
+                Optional.empty(),
                 directory);
         return new OrderContext(
                 settings,

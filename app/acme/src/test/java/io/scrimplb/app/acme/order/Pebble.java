@@ -80,6 +80,19 @@ public final class Pebble implements AutoCloseable {
             Duration validity,
             String resolved)
             throws Exception {
+        return startOrSkip(directory, prefix, address, validation, validity, resolved, "");
+    }
+
+    /** @param settings additional members of Pebble's JSON configuration, each followed by a comma */
+    public static Pebble startOrSkip(
+            Path directory,
+            List<String> prefix,
+            String address,
+            Validation validation,
+            Duration validity,
+            String resolved,
+            String settings)
+            throws Exception {
         if (!Files.isExecutable(Path.of("/usr/bin/pebble"))) {
             String reason = "the authority for tests is not installed (Debian package pebble)";
             return Prerequisite.missing(reason);
@@ -99,15 +112,23 @@ public final class Pebble implements AutoCloseable {
         Files.writeString(directory.resolve("pebble-key.pem"), Pem.of(pair.getPrivate()));
         Files.writeString(directory.resolve("pebble-cert.pem"), Pem.of(List.of(own)));
         Files.writeString(directory.resolve("pebble.json"), """
-                {"pebble": {"listenAddress": "%s:%d", "managementListenAddress": "%s:%d",
+                {"pebble": {%s "listenAddress": "%s:%d", "managementListenAddress": "%s:%d",
                   "certificate": "pebble-cert.pem", "privateKey": "pebble-key.pem",
                   "httpPort": %d, "tlsPort": %d, "certificateValidityPeriod": %d}}
                 """.formatted(
-                address, port, address, management, validation.httpPort(), validation.tlsPort(), validity.toSeconds()));
+                        settings,
+                        address,
+                        port,
+                        address,
+                        management,
+                        validation.httpPort(),
+                        validation.tlsPort(),
+                        validity.toSeconds()));
         Pebble pebble = new Pebble(directory, address, port, management, dnsManagement, own);
+        // A newer Pebble may come first on the PATH, but the name server's options are those of Debian 12.
         pebble.run(
                 prefix,
-                "pebble-challtestsrv",
+                "/usr/bin/pebble-challtestsrv",
                 "-dns01",
                 "127.0.0.1:" + dns,
                 "-management",
@@ -138,7 +159,8 @@ public final class Pebble implements AutoCloseable {
         ProcessBuilder builder =
                 new ProcessBuilder(all).directory(directory.toFile()).redirectErrorStream(true);
         builder.environment().keySet().removeIf(key -> key.startsWith("PEBBLE_"));
-        builder.redirectOutput(directory.resolve(command[0] + ".log").toFile());
+        builder.redirectOutput(
+                directory.resolve(Path.of(command[0]).getFileName() + ".log").toFile());
         processes.add(builder.start());
     }
 

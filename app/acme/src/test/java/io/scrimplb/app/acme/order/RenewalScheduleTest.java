@@ -2,6 +2,7 @@ package io.scrimplb.app.acme.order;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.core.certificates.CertificateRegistry;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
@@ -109,5 +110,18 @@ class RenewalScheduleTest {
 
         assertThat(RenewalSchedule.renewalTime(START, UNTIL, Optional.of(late), 0.5))
                 .isEqualTo(UNTIL.minus(Duration.ofDays(15)));
+    }
+
+    @Test
+    void aSixDayCertificateIsRenewedHalfADayBeforeAnyWarning() {
+        Instant start = Instant.parse("2026-01-01T00:00:00Z");
+        Instant end = start.plus(Duration.ofDays(6));
+        var leaf = new SampleAuthority().issue("example.com", start, end).leaf();
+        Instant renewal = RenewalSchedule.renewalTime(start, end, Optional.empty(), 0.999);
+
+        assertThat(CertificateRegistry.dateProblem("example.com", leaf, renewal.plus(Duration.ofHours(12))))
+                .isEmpty();
+        assertThat(CertificateRegistry.dateProblem("example.com", leaf, end.minus(Duration.ofDays(1))))
+                .isPresent();
     }
 }

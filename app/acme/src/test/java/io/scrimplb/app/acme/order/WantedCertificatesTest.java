@@ -2,7 +2,10 @@ package io.scrimplb.app.acme.order;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.membership.Claims;
+import io.scrimplb.membership.PortRange;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -23,8 +26,15 @@ class WantedCertificatesTest {
                 "localhost",
                 "app.localhost",
                 "printer.local",
-                "10.0.0.7",
-                "[2001:db8::1]",
+                "127.0.0.1",
+                "169.254.169.254",
+                "0.0.0.0",
+                "224.0.0.1",
+                "[::1]",
+                "[fe80::1]",
+                "[::ffff:10.0.0.7]",
+                "010.0.0.7",
+                "*.2.3.4",
                 "single",
                 "a_b.example.com",
                 "-a.example.com",
@@ -142,5 +152,34 @@ class WantedCertificatesTest {
         WantedCertificates wanted = WantedCertificates.of(hosts, List.of(), Set.of(), false, true);
         assertThat(wanted.hosts()).containsExactly("nas.home.arpa", "nas.lan");
         assertThat(wanted.refused()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "10.0.0.7",
+                "100.64.0.1",
+                "192.168.1.1",
+                "203.0.113.7",
+                "[2001:db8::1]",
+                "[fd00::1]",
+                "[64:ff9b::a00:7]"
+            })
+    void privateAndReservedAddressesNeedAPrivateAuthority(String host) {
+        assertThat(WantedCertificates.refusal(host, true, false)).isPresent();
+        assertThat(WantedCertificates.refusal(host, false, true)).isEmpty();
+    }
+
+    @Test
+    void aTenantGetsACertificateOnlyForAnAddressThatItsTokenLists() {
+        Claims tenant = new Claims(List.of("*", "1.2.3.4"), List.of(PortRange.of(8443)));
+        Map<String, Claims> held =
+                Map.of("1.2.3.4", tenant, "1.2.3.5", tenant, "example.com", tenant, "[2a01::1]", Claims.UNLIMITED);
+
+        WantedCertificates wanted = WantedCertificates.of(held.keySet(), List.of(), Set.of(), false, false)
+                .withOnlyGrantedAddresses(held);
+
+        assertThat(wanted.hosts()).containsExactly("1.2.3.4", "[2a01::1]", "example.com");
+        assertThat(wanted.refused()).containsOnlyKeys("1.2.3.5");
     }
 }

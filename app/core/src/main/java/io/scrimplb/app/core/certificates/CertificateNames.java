@@ -1,5 +1,6 @@
 package io.scrimplb.app.core.certificates;
 
+import io.scrimplb.seed.io.IpLiteral;
 import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
@@ -33,14 +34,18 @@ public final class CertificateNames {
 
     private CertificateNames() {}
 
-    /** Returns the host names and IP addresses of a certificate (RFC 5280, 4.2.1.6) in lower case. */
+    /** Returns the host names and IP addresses of a certificate (RFC 5280, 4.2.1.6) as they appear in a URL. */
     public static List<String> hosts(X509Certificate leaf) {
         List<String> hosts = new ArrayList<>();
         try {
             Collection<List<?>> names = leaf.getSubjectAlternativeNames();
             for (List<?> name : names == null ? List.<List<?>>of() : names) {
                 int type = (Integer) name.get(0);
-                if (type == TYPE_DNS || type == TYPE_IP) {
+                if (type == TYPE_IP) {
+                    IpLiteral.parse(String.valueOf(name.get(1)))
+                            .map(IpLiteral::toHost)
+                            .ifPresent(hosts::add);
+                } else if (type == TYPE_DNS) {
                     hosts.add(String.valueOf(name.get(1)).toLowerCase(Locale.ROOT));
                 }
             }

@@ -4,10 +4,13 @@ import io.scrimplb.membership.trust.CertificateWriter;
 import io.scrimplb.membership.trust.DerWriter;
 import io.scrimplb.membership.trust.P256;
 import io.scrimplb.proxy.spec.CertificateSpec;
+import io.scrimplb.seed.io.IpLiteral;
+import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 import java.security.KeyPair;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
 import javax.security.auth.x500.X500Principal;
 
@@ -20,6 +23,9 @@ public final class SelfSignedCertificate {
 
     /** The tag of a dNSName within subjectAltName. */
     public static final int DNS_NAME = 0x82;
+
+    /** The tag of an iPAddress within subjectAltName. */
+    private static final int IP_ADDRESS = 0x87;
 
     private SelfSignedCertificate() {}
 
@@ -47,9 +53,11 @@ public final class SelfSignedCertificate {
         return new CertificateSpec(name, List.of(writer.sign(pair.getPrivate())), pair.getPrivate());
     }
 
-    /** Returns the DER-encoded subjectAltName value for one host. */
+    /** Returns the DER-encoded subjectAltName value for one host name or IP address. */
     public static byte[] alternativeNames(String host) {
-        return DerWriter.bytesOf(
-                writer -> writer.sequence(names -> names.value(DNS_NAME, host.getBytes(StandardCharsets.US_ASCII))));
+        Optional<InetAddress> address = IpLiteral.parseHost(host);
+        int tag = address.isPresent() ? IP_ADDRESS : DNS_NAME;
+        byte[] value = address.isPresent() ? address.get().getAddress() : host.getBytes(StandardCharsets.US_ASCII);
+        return DerWriter.bytesOf(writer -> writer.sequence(names -> names.value(tag, value)));
     }
 }

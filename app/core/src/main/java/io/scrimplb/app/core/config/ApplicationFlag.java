@@ -132,6 +132,8 @@ public record ApplicationFlag(
      */
     public static ApplicationFlag parseChange(String text) {
         String whole = text.contains("=") ? text : text + "=";
+        // An IPv6 address without a port cannot be a target, so it is the first domain.
+        whole = whole.replaceFirst("^([^=]*=)(?=\\[[^\\]]*](?!:))", "$1,");
         // The parser expects NAME=TARGET,DOMAIN, but here the target may be omitted. A leading host name without a port
         // must be a domain, so insert an empty target before it: "blog=example.com" becomes "blog=,example.com".
         return parse(
@@ -245,8 +247,9 @@ public record ApplicationFlag(
                 // Parse the part as a route, unless it consisted only of a listen port such as "@8080".
                 if (!route.isEmpty() || part.isEmpty()) {
                     int path = route.indexOf('/');
-                    String domain =
-                            path == 0 ? "" : NetworkTypes.DOMAIN.parse(path < 0 ? route : route.substring(0, path));
+                    String domain = path == 0
+                            ? ""
+                            : NetworkTypes.DOMAIN_OR_ADDRESS.parse(path < 0 ? route : route.substring(0, path));
                     routes.computeIfAbsent(domain, first -> new LinkedHashSet<>())
                             .add(path < 0 ? "/" : ScalarTypes.PATH_PREFIX.parse(route.substring(path)));
                 }

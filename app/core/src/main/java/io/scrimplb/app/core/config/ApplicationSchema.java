@@ -57,7 +57,7 @@ final class ApplicationSchema {
             .defaultsTo("http");
     static final Key<List<String>> DOMAINS = Key.of(
                     "domains",
-                    new ListType<>("domains", NetworkTypes.DOMAIN),
+                    new ListType<>("domains", NetworkTypes.DOMAIN_OR_ADDRESS),
                     "Host names of the application, such as www.example.com or *.example.com. Default: any.")
             .alias("domain");
     static final Key<List<String>> PATHS = Key.of(

@@ -52,7 +52,7 @@ final class LoadBalancerSchema {
             .defaultsTo("80,443,8000-8999");
     static final Key<List<String>> ALLOWED_DOMAINS = Key.of(
             "allowed-domains",
-            new ListType<>("domains", NetworkTypes.DOMAIN),
+            new ListType<>("domains", NetworkTypes.DOMAIN_OR_ADDRESS),
             "Domains that backends may claim. Default: any.");
 
     /** An obsolete value of the {@code transport} setting. It is still accepted and means {@code auto}. */

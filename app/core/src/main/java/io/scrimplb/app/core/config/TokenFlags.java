@@ -43,7 +43,7 @@ public final class TokenFlags {
             if (domain.equals(Claims.ANY_DOMAIN)) {
                 return ANY_DOMAIN;
             }
-            domains.add(parse(NetworkTypes.DOMAIN, domain));
+            domains.add(parse(NetworkTypes.DOMAIN_OR_ADDRESS, domain));
         }
         return List.copyOf(domains);
     }

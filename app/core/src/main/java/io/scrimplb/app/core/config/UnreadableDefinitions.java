@@ -10,6 +10,7 @@ import io.scrimplb.membership.Application;
 import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.wire.WireLimits;
 import io.scrimplb.proxy.spec.PathPrefix;
+import io.scrimplb.seed.io.IpLiteral;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -36,6 +37,8 @@ import java.util.stream.Stream;
 public final class UnreadableDefinitions {
     private static final Pattern TOKEN =
             Pattern.compile("(?<comment>(?<!\\S)(?:(?:#|//)[^\\n]*+|/\\*[ *](?s:.*?)(?:\\*/|\\z)))"
+                    // An IPv6 address such as fd00::7 is a value, although it begins like a key.
+                    + "|(?:\\p{XDigit}{0,4}:){2,7}\\p{XDigit}{0,4}(?![\\w.:])"
                     + "|(?<key>[A-Za-z][\\w-]*+)[\"']?[ \\t]*+[:=](?!//)"
                     + "|[\\n,\\[\\]{}]|[^\\s\"',\\[\\]{}]++");
 
@@ -242,10 +245,13 @@ public final class UnreadableDefinitions {
                 // Extract the bare domain by stripping any URL scheme, path, port and surrounding punctuation.
                 String[] parts = value.replaceFirst("^[a-z]+://", "").split("/", 2);
                 String host = parts[0].replaceFirst("[:@][0-9]*$", "");
-                List<String> valid = Stream.of(host.split("[^\\p{L}\\p{N}*._-]+", -1))
-                        .filter(word -> word.contains(".") || word.equals(host))
-                        .flatMap(word -> parse(NetworkTypes.DOMAIN, word).stream())
-                        .toList();
+                List<String> valid = IpLiteral.parse(parts[0]).isPresent()
+                        ? parse(NetworkTypes.DOMAIN_OR_ADDRESS, parts[0]).stream()
+                                .toList()
+                        : Stream.of(host.split("[^\\p{L}\\p{N}*._-]+", -1))
+                                .filter(word -> word.contains(".") || word.equals(host))
+                                .flatMap(word -> parse(NetworkTypes.DOMAIN, word).stream())
+                                .toList();
                 domains.addAll(valid);
                 skippedDomain |= valid.stream().noneMatch(UnreadableDefinitions::isWholeDomain);
                 if (parts.length > 1 && !parts[1].isEmpty()) {
@@ -288,7 +294,7 @@ public final class UnreadableDefinitions {
 
     /** Returns whether a word looks like a complete domain. A word without a dot may be only a fragment. */
     private static boolean isWholeDomain(String domain) {
-        return domain.contains(".") || domain.equals("localhost");
+        return domain.contains(".") || domain.startsWith("[") || domain.equals("localhost");
     }
 
     private ApplicationDefinition application() {

@@ -111,4 +111,23 @@ class ApplicationFlagTest {
     void reportsInvalidFlags(String flag, String message) {
         assertThatThrownBy(() -> ApplicationFlag.parse(flag)).hasMessage(message);
     }
+
+    @ParameterizedTest
+    @CsvSource({
+        "[2001:DB8:0:0:0:0:0:1], [2001:db8::1]",
+        "[1:0:0:2:0:0:0:3], [1:0:0:2::3]",
+        "[1:0:0:2:3:0:0:4], [1::2:3:0:0:4]",
+        "[1:0:2:3:4:5:6:7], [1:0:2:3:4:5:6:7]",
+        "[0::1], [::1]",
+        "[1::0], [1::]",
+        "[::ffff:1.2.3.4], 1.2.3.4"
+    })
+    void anAddressIsNormalizedAsInAUrl(String written, String host) {
+        assertThat(ApplicationFlag.parse("a=[::1]:80," + written)
+                        .toConfig()
+                        .application()
+                        .domains())
+                .containsExactly(host);
+        assertThat(ApplicationFlag.parseChange("a=" + written + "/b").routes()).containsExactly(host + "/b");
+    }
 }

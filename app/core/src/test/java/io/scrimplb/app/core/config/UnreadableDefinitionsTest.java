@@ -138,4 +138,10 @@ class UnreadableDefinitionsTest {
             }
         }
     }
+
+    @Test
+    void findsIpv6Addresses() {
+        assertThat(read("domains: ['[2001:db8:0::1]', fd00::7]\npaths: /admin", true))
+                .isEqualTo("file [[2001:db8::1], [fd00::7]] [/admin]");
+    }
 }

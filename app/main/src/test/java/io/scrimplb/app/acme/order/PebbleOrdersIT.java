@@ -231,6 +231,8 @@ class PebbleOrdersIT {
                 challenge,
                 false,
                 80,
+                Optional.empty(),
+                Optional.empty(),
                 directory.resolve(name));
     }
 }

@@ -27,7 +27,7 @@ public record ApplicationOwner(Optional<String> domain, Optional<Integer> port) 
         // blog@.example.com.
         String domain = parts.group(1).startsWith(".") ? "*" + parts.group(1) : parts.group(1);
         return new ApplicationOwner(
-                domain.isEmpty() ? Optional.empty() : Optional.of(NetworkTypes.DOMAIN.parse(domain)),
+                domain.isEmpty() ? Optional.empty() : Optional.of(NetworkTypes.DOMAIN_OR_ADDRESS.parse(domain)),
                 parts.group(2) == null ? Optional.empty() : Optional.of(NetworkTypes.PORT.parse(parts.group(2))));
     }
 

@@ -81,6 +81,12 @@ public final class NetworkTypes {
     /** A domain name, or a wildcard such as {@code *.example.com}. */
     public static final ScalarType<String> DOMAIN = new ScalarType<>("domain", NetworkTypes::domain);
 
+    /** A host that clients can request: a {@link #DOMAIN} or an IP address, which is normalized as in a URL. */
+    public static final ScalarType<String> DOMAIN_OR_ADDRESS = new ScalarType<>("domain", text -> {
+        Optional<InetAddress> address = text.contains(":") && !text.contains("%") ? literal(text) : Optional.empty();
+        return address.isPresent() ? IpLiteral.toHost(address.get()) : domain(text);
+    });
+
     /** A domain name without a wildcard. */
     public static final ScalarType<String> EXACT_DOMAIN = new ScalarType<>("host name", text -> {
         String name = domain(text);

@@ -119,6 +119,11 @@ public final class SchemaReader {
             return Optional.empty();
         }
         if (type instanceof ObjectType object) {
+            if (secret && node instanceof Scalar) {
+                // The usual message would quote the value.
+                problems.add(node.origin(), path, "expected an object { … }, not a single value");
+                return Optional.empty();
+            }
             return read(object, node, path);
         }
         if (type instanceof ListType<?> list) {

@@ -24,7 +24,9 @@ import java.util.function.UnaryOperator;
  */
 public final class LoadBalancerMetrics {
     private static final Descriptor CERTIFICATE_EXPIRY = new Descriptor(
-            "scrimp_certificate_expiry_seconds", "Time until a certificate expires. Negative once it has expired.");
+            "scrimp_certificate_expiry_seconds",
+            "Time until a certificate expires. Negative once it has expired. Automatic certificates share the"
+                    + " label acme, or acme-short-lived if their lifetime is under 25 days.");
     private static final Descriptor MAINTENANCE = new Descriptor(
             "scrimp_maintenance", "1 while an application is closed for maintenance. Otherwise the series is omitted.");
     private static final Descriptor BUFFER_MEMORY = new Descriptor(
@@ -46,6 +48,12 @@ public final class LoadBalancerMetrics {
      * the earliest expiry is reported.
      */
     static final int MAX_CERTIFICATES = 200;
+
+    /**
+     * ACME certificates with a shorter lifetime have their own series. They are renewed with only about a week left, or
+     * less, so they need a lower alert threshold.
+     */
+    private static final Duration SHORT_LIFETIME = Duration.ofDays(25);
 
     private LoadBalancerMetrics() {}
 
@@ -89,6 +97,11 @@ public final class LoadBalancerMetrics {
                 String label = status.origin() == CertificateSource.FILE
                         ? status.name()
                         : status.origin().label();
+                if (status.origin() == CertificateSource.ACME
+                        && status.notBefore() != null
+                        && status.notBefore().plus(SHORT_LIFETIME).isAfter(status.notAfter())) {
+                    label += "-short-lived";
+                }
                 all.merge(label, Duration.between(now, status.notAfter()).toMillis() / 1e3, Math::min);
             }
         }

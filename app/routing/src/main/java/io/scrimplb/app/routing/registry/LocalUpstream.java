@@ -48,7 +48,7 @@ public final class LocalUpstream {
                 ? ApplicationDefaults.BUILT_IN.settings()
                 : ApplicationDefaults.BUILT_IN.with(own, fault -> {}).orElse(ApplicationDefaults.BUILT_IN.settings());
         Optional<String> domain = application.domains().stream()
-                .filter(host -> !host.startsWith("*"))
+                .filter(host -> !host.startsWith("*") && !host.startsWith("["))
                 .findFirst();
         // Guess the site's public port and scheme for the health check, since only the load balancers know them. A
         // wrong guess is harmless, because the backend ignores a check that has never passed.

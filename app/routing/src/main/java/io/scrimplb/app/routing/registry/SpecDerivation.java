@@ -209,7 +209,6 @@ final class SpecDerivation {
         Set<String> hosts = new HashSet<>();
         for (RouteSpec route : encrypted.isEmpty() ? List.<RouteSpec>of() : spec.routes()) {
             boolean name = !route.host().equals("*")
-                    && !route.host().startsWith("[")
                     && !route.upstream().equals(RouteSpec.NOBODY)
                     && !route.upstream().equals(RouteAssignment.CLOSED);
             if (name && encrypted.contains(route.listener())) {

@@ -7,6 +7,7 @@ import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Role;
+import io.scrimplb.seed.io.IpLiteral;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -134,6 +135,10 @@ final class CertificateMonitor {
         List<String> faults = new ArrayList<>();
         Set<Integer> failed = new HashSet<>();
         for (ServedName name : names) {
+            if (IpLiteral.parseHost(name.host()).isPresent()) {
+                // A handshake cannot name an IP address, so its certificate cannot be requested at the cluster address.
+                continue;
+            }
             // Do not retry a port that has failed. If a firewall is dropping packets, we would wait for a timeout on
             // every host name.
             if (!failed.contains(name.port()) && !Thread.currentThread().isInterrupted()) {
