@@ -566,7 +566,11 @@ public final class Exchange {
             return;
         }
         facts.responseEdits.dropReserved(head.lines);
+        facts.responseEdits.selectStatus(head.status);
         search.setCookie(head, facts.responseEdits);
+        if (facts.httpsLocation != null && facts.httpsLocation.mayChange(head, facts.responseEdits)) {
+            facts.pipeline(resources).add(facts.httpsLocation);
+        }
         responded(head.status);
         if (head.lines.contentLength == HeaderLines.NO_LENGTH) {
             search.attempt().openEnded(head.isEventStream());
@@ -721,6 +725,7 @@ public final class Exchange {
             return fault;
         }
         facts.responseEdits.dropReserved(head.lines);
+        facts.responseEdits.selectStatus(head.status);
         responded(head.status);
         search.attempt().openEnded(true);
         request.drop();

@@ -9,6 +9,7 @@ import io.scrimplb.proxy.filter.Responder;
 import io.scrimplb.proxy.filter.ResponseStage;
 import io.scrimplb.proxy.filter.RewrittenTarget;
 import io.scrimplb.proxy.filter.Subrequest;
+import io.scrimplb.proxy.http.Ascii;
 import io.scrimplb.proxy.http.ForwardedClient;
 import io.scrimplb.proxy.http.HeaderEdit;
 import io.scrimplb.proxy.http.HeaderEdits;
@@ -30,6 +31,8 @@ import io.scrimplb.proxy.transport.Loop;
 import io.scrimplb.proxy.transport.NetworkSet;
 import io.scrimplb.proxy.upstream.Upstream;
 import java.net.InetAddress;
+import java.util.ArrayList;
+import java.util.Locale;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -112,7 +115,7 @@ final class FilterRunner extends ParsedRequest {
             var unused = suspend(() -> {});
             return false;
         }
-        return mayBegin();
+        return finish(mayBegin());
     }
 
     /**
@@ -169,9 +172,28 @@ final class FilterRunner extends ParsedRequest {
         }
         route = waited.route();
         FilterChain chain = waited.chain();
-        return passes(rest, chain, waited.next() - 1)
+        return finish(passes(rest, chain, waited.next() - 1)
                 && passes(chain, waited.next())
-                && (route == null ? route() : passesDestination(route));
+                && (route == null ? route() : passesDestination(route)));
+    }
+
+    /** Completes the filtering, unless the request is suspended. Returns whether the request may be forwarded. */
+    private boolean finish(boolean passed) {
+        if (held != null) {
+            return false;
+        }
+        RequestFacts known = facts();
+        for (int i = 0; known.lastSteps != null && i < known.lastSteps.size(); i++) {
+            LocalReply refusal = known.lastSteps.get(i).apply(this);
+            reply = reply == null ? refusal : reply;
+        }
+        if (passed && isHttps()) {
+            if (known.httpsLocation == null) {
+                known.httpsLocation = new HttpsLocation();
+            }
+            known.httpsLocation.remember(head());
+        }
+        return passed && reply == null;
     }
 
     /** Returns the request if it is suspended, and null otherwise. */
@@ -423,11 +445,7 @@ final class FilterRunner extends ParsedRequest {
     }
 
     private ResponsePipeline pipeline() {
-        RequestFacts known = facts();
-        if (known.stages == null) {
-            known.stages = new ResponsePipeline(resources);
-        }
-        return known.stages;
+        return facts().pipeline(resources);
     }
 
     @Override
@@ -449,7 +467,32 @@ final class FilterRunner extends ParsedRequest {
 
     @Override
     public void setUser(String scheme, String name) {
-        facts().user = new ScriptContext.User(scheme, name);
+        RequestFacts known = facts();
+        ScriptContext.User user = new ScriptContext.User(scheme, name);
+        known.user = known.user == null ? user : known.user.followedBy(user);
+    }
+
+    @Override
+    public String user() {
+        ScriptContext.User own = facts().user;
+        String name = own == null ? "" : own.name();
+        if (name.isEmpty() && fromParent()) {
+            String context = head().firstValue(ScriptContext.HEADER.toLowerCase(Locale.ROOT));
+            name = context == null ? "" : ScriptContext.parse(context).user().name();
+        }
+        // An application would read "admin " as "admin".
+        return name.equals(name.strip()) && name.chars().allMatch(c -> c <= 0xff && Ascii.isValue((byte) c))
+                ? name
+                : "";
+    }
+
+    @Override
+    public void afterFilters(RequestFilter step) {
+        RequestFacts known = facts();
+        if (known.lastSteps == null) {
+            known.lastSteps = new ArrayList<>(1);
+        }
+        known.lastSteps.add(step);
     }
 
     @Override

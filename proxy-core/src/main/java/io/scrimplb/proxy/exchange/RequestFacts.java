@@ -2,6 +2,7 @@ package io.scrimplb.proxy.exchange;
 
 import io.scrimplb.proxy.filter.ErrorPagesFilter;
 import io.scrimplb.proxy.filter.LogFilter;
+import io.scrimplb.proxy.filter.RequestFilter;
 import io.scrimplb.proxy.filter.Responder;
 import io.scrimplb.proxy.filter.RewrittenTarget;
 import io.scrimplb.proxy.http.HeadBuffer;
@@ -15,6 +16,7 @@ import io.scrimplb.proxy.upstream.Upstream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
@@ -81,6 +83,14 @@ public final class RequestFacts {
     /** The user whom a filter has authenticated, or null. */
     ScriptContext.@Nullable User user;
 
+    /** The steps to run after the last filter, or null for none. */
+    @Nullable
+    List<RequestFilter> lastSteps;
+
+    /** Created for the first HTTPS request, and then reused. */
+    @Nullable
+    HttpsLocation httpsLocation;
+
     /** Selects the requests that are written to the access log. Set by filters. */
     LogFilter logged = LogFilter.ALL;
 
@@ -119,10 +129,22 @@ public final class RequestFacts {
         }
     }
 
-    /** Sets the {@link ScriptContext} header if the request may reach a script. Call after {@link #inTree}. */
+    /** Returns {@link #stages}, creating it on first use. */
+    ResponsePipeline pipeline(ExchangeResources resources) {
+        if (stages == null) {
+            stages = new ResponsePipeline(resources);
+        }
+        return stages;
+    }
+
+    /**
+     * Sets the {@link ScriptContext} header if the request may reach a script, or if a child load balancer needs it to
+     * learn the user. Call after {@link #inTree}.
+     */
     void addScriptContext(RequestHead head, ClientPeer peer, Upstream to) {
         String ofParent = fromParent ? head.firstValue(ScriptContext.HEADER.toLowerCase(Locale.ROOT)) : null;
-        if (!to.mayRunScripts()) {
+        boolean passesUserOn = (user != null || ofParent != null) && to.levelsBelow() > 0;
+        if (!to.mayRunScripts() && !passesUserOn) {
             if (ofParent != null) {
                 requestEdits.put(HeaderEdit.remove(ScriptContext.HEADER));
             }
@@ -157,6 +179,10 @@ public final class RequestFacts {
             stages.close();
             stages = null;
         }
+        if (httpsLocation != null) {
+            httpsLocation.clear();
+        }
+        lastSteps = null;
         responder = null;
         user = null;
         errorPages = null;

@@ -195,6 +195,12 @@ public final class RequestPreview extends ParsedRequest {
         return secure;
     }
 
+    /** Returns a stand-in, because a preview verifies no credentials. */
+    @Override
+    public String user() {
+        return "USER";
+    }
+
     @Override
     public long nowNanos() {
         return System.nanoTime();

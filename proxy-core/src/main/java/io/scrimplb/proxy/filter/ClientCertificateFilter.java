@@ -3,6 +3,7 @@ package io.scrimplb.proxy.filter;
 import io.scrimplb.proxy.http.HeaderEdit;
 import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.http.RequestHead;
+import io.scrimplb.proxy.http.ScriptContext;
 import io.scrimplb.proxy.spec.ClientCertificateSpec;
 import io.scrimplb.proxy.telemetry.ErrorCause;
 import io.scrimplb.proxy.tls.ClientCertificate;
@@ -70,6 +71,7 @@ final class ClientCertificateFilter implements RequestFilter {
         request.editRequest(HeaderEdit.set(ClientCertificateSpec.SUBJECT_HEADER, shown.subject()));
         request.editRequest(HeaderEdit.set(ClientCertificateSpec.CERTIFICATE_HEADER, shown.encoded()));
         request.editRequest(NO_CHAIN);
+        request.setUser(ScriptContext.User.CERTIFICATE, shown.subject());
         return null;
     }
 

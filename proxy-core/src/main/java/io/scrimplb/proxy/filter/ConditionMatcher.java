@@ -12,6 +12,7 @@ import io.scrimplb.proxy.spec.Condition;
 import io.scrimplb.proxy.spec.PathPrefix;
 import io.scrimplb.proxy.transport.NetworkSet;
 import java.net.InetAddress;
+import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
@@ -37,6 +38,9 @@ final class ConditionMatcher {
 
     private final Reading reading;
     private final boolean lenient;
+
+    /** The searches for values of the form {@code *text*}, by header name. */
+    private final Map<String, SubstringSearch> substrings;
 
     /** How strictly a request is compared with the condition. */
     enum Reading {
@@ -74,6 +78,13 @@ final class ConditionMatcher {
         suffixes = List.copyOf(
                 condition.suffixes().stream().map(RequestPath::bytesOf).toList());
         shortestSuffix = suffixes.stream().mapToInt(String::length).min().orElse(0);
+        Map<String, SubstringSearch> searches = new HashMap<>();
+        for (Map.Entry<String, List<String>> header : condition.headers().entrySet()) {
+            if (SubstringSearch.size(header.getValue()) > 0) {
+                searches.put(header.getKey(), new SubstringSearch(header.getValue(), lenient));
+            }
+        }
+        substrings = Map.copyOf(searches);
         clients = condition.clients().isEmpty() ? NetworkSet.ALL : NetworkSet.parse(condition.clients());
     }
 
@@ -86,6 +97,7 @@ final class ConditionMatcher {
         this.suffixes = model.suffixes;
         this.shortestSuffix = model.shortestSuffix;
         this.clients = model.clients;
+        this.substrings = model.substrings;
     }
 
     /**
@@ -370,35 +382,41 @@ final class ConditionMatcher {
             boolean named = lenient
                     ? HeaderField.isSpellingOf(head.bytes, lines.nameStart[i], lines.nameEnd[i], lowerCase)
                     : Ascii.equals(head.bytes, lines.nameStart[i], lines.nameEnd[i], lowerCase);
-            if (named && fitsValue(head.value(i), values)) {
+            if (named && fitsValue(head.value(i), values, substrings.get(name))) {
                 return true;
             }
         }
         return false;
     }
 
-    private boolean fitsValue(String sent, List<String> values) {
+    private boolean fitsValue(String sent, List<String> values, @Nullable SubstringSearch search) {
         for (String value : values) {
-            boolean prefix = value.endsWith("*");
-            int length = prefix ? value.length() - 1 : value.length();
-            if ((prefix ? sent.length() >= length : sent.length() == length) && beginsWith(sent, value, length)) {
+            if (!SubstringSearch.isPattern(value) && fitsAnchored(sent, value)) {
                 return true;
             }
         }
-        return false;
+        return search != null && search.isFoundIn(sent);
     }
 
     /**
-     * Compares the first {@code length} characters of two values. The case-sensitive comparison takes constant time,
+     * Compares a header with an exact value, a prefix or a suffix. The case-sensitive comparison takes constant time,
      * because the value of an {@code unless} condition may be a secret.
      */
-    private boolean beginsWith(String sent, String value, int length) {
+    private boolean fitsAnchored(String sent, String value) {
+        boolean suffix = value.startsWith("*");
+        boolean wildcard = suffix || value.endsWith("*");
+        int length = wildcard ? value.length() - 1 : value.length();
+        if (wildcard ? sent.length() < length : sent.length() != length) {
+            return false;
+        }
+        int sentStart = suffix ? sent.length() - length : 0;
+        int valueStart = suffix ? 1 : 0;
         if (lenient) {
-            return sent.regionMatches(true, 0, value, 0, length);
+            return sent.regionMatches(true, sentStart, value, valueStart, length);
         }
         int difference = 0;
         for (int i = 0; i < length; i++) {
-            difference |= sent.charAt(i) ^ value.charAt(i);
+            difference |= sent.charAt(sentStart + i) ^ value.charAt(valueStart + i);
         }
         return difference == 0;
     }

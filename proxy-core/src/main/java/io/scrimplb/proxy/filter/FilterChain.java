@@ -52,6 +52,12 @@ public final class FilterChain {
     static final int MAX_SUFFIXES = 128;
 
     /**
+     * Maximum total {@linkplain SubstringSearch#size size} of the {@code *text*} values in the header conditions of one
+     * route. This allows about 300 names of crawlers, and costs at most 64 steps per header byte and 64 KiB of heap.
+     */
+    static final int MAX_SUBSTRING_CHARS = 4096;
+
+    /**
      * The per-route limit on {@code protectedPaths * rewrites}. Every protected path must also be checked in each of
      * its rewritten forms, so the work grows with this product.
      */
@@ -270,6 +276,17 @@ public final class FilterChain {
                 || conditions.stream().mapToInt(one -> one.suffixes().size()).sum() > MAX_SUFFIXES) {
             throw new IllegalArgumentException(
                     "the filters have more than " + MAX_CONDITIONS + " conditions or " + MAX_SUFFIXES + " suffixes");
+        }
+        int substringChars = 0;
+        for (Condition condition : conditions) {
+            for (List<String> values : condition.headers().values()) {
+                substringChars += SubstringSearch.size(values);
+            }
+        }
+        if (substringChars > MAX_SUBSTRING_CHARS) {
+            throw new IllegalArgumentException(
+                    "the header values with * at both ends have more than " + MAX_SUBSTRING_CHARS
+                            + " characters, with each list rounded up to a multiple of 64; shorten or combine the lists");
         }
         if (protectedPaths * rewrites > MAX_REWRITTEN_PATHS) {
             throw new IllegalArgumentException(

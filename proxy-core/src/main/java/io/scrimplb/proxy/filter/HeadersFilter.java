@@ -7,8 +7,10 @@ import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.http.RequestHead;
 import io.scrimplb.proxy.spec.HeaderEditSpec;
 import io.scrimplb.proxy.spec.HeadersSpec;
+import io.scrimplb.proxy.spec.StatusRange;
 import java.net.InetAddress;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
@@ -28,36 +30,69 @@ final class HeadersFilter implements RequestFilter {
     private final List<Change> request;
     private final List<Change> response;
     private final boolean hasPlaceholders;
+    private final boolean needsUser;
 
     /**
-     * @param edit the edit to apply if there is no template
+     * @param edit the edit to apply if there is no template, or until the user is known
      * @param template the value template, or null if the value has no placeholders
+     * @param statuses the response statuses to which the change is limited; empty for all
      */
     private record Change(
             HeaderEdit edit,
             String name,
             boolean replaces,
-            @Nullable ValueTemplate template) {}
+            @Nullable ValueTemplate template,
+            BitSet statuses) {
+        Change {
+            edit = limit(edit, statuses);
+        }
+
+        /** Returns a copy whose edit only reserves its place among the other edits. */
+        Change withoutValue() {
+            return new Change(edit.withoutValue(), name, replaces, template, statuses);
+        }
+
+        boolean needsUser() {
+            return template != null && template.needsUser();
+        }
+
+        /** Returns the edit for a request, or null if it is too long to be added to {@code to}. */
+        @Nullable
+        HeaderEdit expand(RequestHead head, InetAddress client, String user, HeaderEdits to) {
+            String value = Objects.requireNonNull(template).expand(head, client, user, MAX_EXPANDED_BYTES - to.bytes());
+            return value == null ? null : limit(HeadersFilter.edit(name, value, replaces), statuses);
+        }
+
+        private static HeaderEdit limit(HeaderEdit edit, BitSet statuses) {
+            return statuses.isEmpty() ? edit : edit.withStatuses(statuses);
+        }
+    }
 
     HeadersFilter(HeadersSpec spec) {
-        request = compile(spec.request());
-        response = compile(spec.response());
+        BitSet statuses = new BitSet();
+        for (StatusRange range : spec.statuses()) {
+            statuses.set(range.from(), range.to() + 1);
+        }
+        request = compile(spec.request(), new BitSet());
+        response = compile(spec.response(), statuses);
+        needsUser = Stream.concat(request.stream(), response.stream()).anyMatch(Change::needsUser);
         hasPlaceholders =
                 Stream.concat(request.stream(), response.stream()).anyMatch(change -> change.template != null);
     }
 
-    private static List<Change> compile(HeaderEditSpec spec) {
+    private static List<Change> compile(HeaderEditSpec spec, BitSet statuses) {
         List<Change> edits = new ArrayList<>();
-        spec.remove().forEach(name -> edits.add(new Change(HeaderEdit.remove(name), name, true, null)));
-        spec.set().forEach((name, value) -> edits.add(change(name, value, true)));
-        spec.add().forEach((name, value) -> edits.add(change(name, value, false)));
+        spec.remove().forEach(name -> edits.add(new Change(HeaderEdit.remove(name), name, true, null, statuses)));
+        spec.set().forEach((name, value) -> edits.add(change(name, value, true, statuses)));
+        spec.add().forEach((name, value) -> edits.add(change(name, value, false, statuses)));
         if (edits.stream().mapToInt(change -> change.edit.line().length).sum() > MAX_BYTES) {
             throw new IllegalArgumentException("the headers that this filter writes are longer than 4 KiB");
         }
+        edits.replaceAll(change -> change.needsUser() ? change.withoutValue() : change);
         return List.copyOf(edits);
     }
 
-    private static Change change(String name, String value, boolean replaces) {
+    private static Change change(String name, String value, boolean replaces, BitSet statuses) {
         ValueTemplate template = ValueTemplate.parse(value);
         if (HeaderField.namesClient(HeaderEdit.kind(name)) && !(replaces && value.equals(ValueTemplate.CLIENT))) {
             throw new IllegalArgumentException(
@@ -65,8 +100,8 @@ final class HeadersFilter implements RequestFilter {
         }
         String constant = template.constant();
         return constant == null
-                ? new Change(edit(name, value, replaces), name, replaces, template)
-                : new Change(edit(name, constant, replaces), name, replaces, null);
+                ? new Change(edit(name, value, replaces), name, replaces, template, statuses)
+                : new Change(edit(name, constant, replaces), name, replaces, null, statuses);
     }
 
     private static HeaderEdit edit(String name, String value, boolean replaces) {
@@ -82,6 +117,9 @@ final class HeadersFilter implements RequestFilter {
     public @Nullable LocalReply apply(FilteredRequest filtered) {
         ParsedRequest passing = ParsedRequest.of(filtered);
         InetAddress client = hasPlaceholders ? passing.client() : null;
+        if (needsUser) {
+            passing.afterFilters(this::insertUser);
+        }
         boolean fits = put(response, passing.head(), client, passing.responseEdits())
                 && put(request, passing.head(), client, passing.requestEdits());
         return fits ? null : LocalReply.TARGET_TOO_LONG;
@@ -91,6 +129,32 @@ final class HeadersFilter implements RequestFilter {
     public void prepareResponse(FilteredRequest filtered) {
         ParsedRequest answered = ParsedRequest.of(filtered);
         put(response, answered.head(), answered.client(), answered.responseEdits());
+        if (needsUser) {
+            answered.afterFilters(this::insertUser);
+        }
+    }
+
+    /** Completes the values that contain {@code {user}}. Without a user, those headers are omitted. */
+    private @Nullable LocalReply insertUser(FilteredRequest filtered) {
+        ParsedRequest parsed = ParsedRequest.of(filtered);
+        String user = parsed.user();
+        boolean fits = user.isEmpty()
+                || (insertUser(response, parsed, user, parsed.responseEdits())
+                        && insertUser(request, parsed, user, parsed.requestEdits()));
+        return fits ? null : LocalReply.TARGET_TOO_LONG;
+    }
+
+    private static boolean insertUser(List<Change> changes, ParsedRequest parsed, String user, HeaderEdits to) {
+        for (Change change : changes) {
+            if (change.needsUser()) {
+                HeaderEdit edit = change.expand(parsed.head(), parsed.client(), user, to);
+                if (edit == null) {
+                    return false;
+                }
+                to.replace(change.edit, edit);
+            }
+        }
+        return true;
     }
 
     void editRequest(RequestHead head, InetAddress client, HeaderEdits edits) {
@@ -100,16 +164,15 @@ final class HeadersFilter implements RequestFilter {
     private static boolean put(List<Change> changes, RequestHead head, @Nullable InetAddress client, HeaderEdits to) {
         for (int i = 0; i < changes.size(); i++) {
             Change change = changes.get(i);
-            if (change.template == null) {
+            if (change.template == null || change.needsUser()) {
                 to.put(change.edit);
                 continue;
             }
-            String value =
-                    change.template.expand(head, Objects.requireNonNull(client), MAX_EXPANDED_BYTES - to.bytes());
-            if (value == null) {
+            HeaderEdit edit = change.expand(head, Objects.requireNonNull(client), "", to);
+            if (edit == null) {
                 return false;
             }
-            to.put(edit(change.name, value, change.replaces));
+            to.put(edit);
         }
         return true;
     }

@@ -76,8 +76,20 @@ public abstract class ParsedRequest implements FilteredRequest {
     /** Makes the client use a new connection for future requests. Requests in progress are completed. */
     public void retireConnection() {}
 
-    /** Records the authenticated user's name, for use by scripts such as PHP pages. */
+    /** Records the authenticated user's name, for {@code {user}} and for scripts such as PHP pages. */
     public void setUser(String scheme, String name) {}
+
+    /**
+     * Returns the name of the user whom a filter here or on a parent load balancer has authenticated so far, with one
+     * character per byte. Returns an empty string if there is none, or if a header cannot carry the name unchanged.
+     */
+    public abstract String user();
+
+    /**
+     * Runs {@code step} once the request has passed all filters or has been answered, so that {@link #user} is final. The
+     * step must not suspend the request.
+     */
+    public void afterFilters(RequestFilter step) {}
 
     /** Asks for compression of the response, or forbids it. */
     public abstract void compress(CompressSpec spec);

@@ -5,6 +5,7 @@ import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.http.RequestHead;
 import io.scrimplb.proxy.http.RequestPath;
 import io.scrimplb.proxy.spec.RespondSpec;
+import io.scrimplb.proxy.telemetry.ErrorCause;
 import org.jspecify.annotations.Nullable;
 
 /** Sends the fixed response defined by a {@link RespondSpec}. */
@@ -15,6 +16,8 @@ final class RespondFilter implements RequestFilter {
     private static final int MAX_LOCATION_CHARS = 16 * 1024;
 
     private static final LocalReply NO_CHALLENGE = LocalReply.of(404);
+    private static final LocalReply NO_USER =
+            new LocalReply(403, ErrorCause.NOT_ALLOWED, "this page is only for users who have logged in", 0);
 
     private final LocalReply reply;
     private final @Nullable ValueTemplate location;
@@ -42,7 +45,14 @@ final class RespondFilter implements RequestFilter {
         if (location == null) {
             return reply;
         }
-        String target = location.expand(head, request.client(), MAX_LOCATION_CHARS);
+        String user = location.needsUser()
+                ? RequestPath.encode(ParsedRequest.of(request).user(), "")
+                : "";
+        if (location.needsUser() && user.isEmpty()) {
+            // Without a name, /{user}/{path} would begin with "//" and lead to a host of the client's choice.
+            return NO_USER;
+        }
+        String target = location.expand(head, request.client(), user, MAX_LOCATION_CHARS);
         return target == null ? LocalReply.TARGET_TOO_LONG : reply.withHeader("Location", target);
     }
 }

@@ -11,15 +11,16 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An immutable string template with the placeholders {@code {client}}, {@code {host}}, {@code {path}} and {@code
- * {query}}. A backslash escapes a following dollar sign, percent sign or opening brace.
+ * An immutable string template with the placeholders {@code {client}}, {@code {host}}, {@code {path}}, {@code
+ * {query}} and {@code {user}}. A backslash escapes a following dollar sign, percent sign or opening brace.
  */
 public final class ValueTemplate {
     static final String CLIENT = "{client}";
     private static final String HOST = "{host}";
     private static final String PATH = "{path}";
     private static final String QUERY = "{query}";
-    private static final List<String> PLACEHOLDERS = List.of(CLIENT, HOST, PATH, QUERY);
+    private static final String USER = "{user}";
+    private static final List<String> PLACEHOLDERS = List.of(CLIENT, HOST, PATH, QUERY, USER);
 
     /**
      * Matches escape sequences and placeholders. It also matches the variables of other proxies, such as nginx's {@code
@@ -76,6 +77,9 @@ public final class ValueTemplate {
     }
 
     private static String advice(String variable) {
+        if (variable.matches(".*user(name|\\.id)?(}[a-z]?|\\W*)")) {
+            return "write " + USER;
+        }
         if (variable.matches("(?!.*([._]port\\W*$|user|ssl|tls)).*(remote|client|src|%ci|forwarded_for|real_ip).*")) {
             return "write " + CLIENT;
         }
@@ -102,12 +106,21 @@ public final class ValueTemplate {
         return parts.size() == 1 ? parts.get(0) : null;
     }
 
+    boolean needsUser() {
+        for (int i = 1; i < parts.size(); i += 2) {
+            if (parts.get(i).equals(USER)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
     /** Expands the template for a request. Returns null if the result is longer than {@code maxChars}. */
     @Nullable
-    String expand(RequestHead head, InetAddress client, int maxChars) {
+    String expand(RequestHead head, InetAddress client, String user, int maxChars) {
         StringBuilder text = new StringBuilder();
         for (int i = 0; i < parts.size(); i++) {
-            String part = i % 2 == 0 ? parts.get(i) : value(parts.get(i), head, client);
+            String part = i % 2 == 0 ? parts.get(i) : value(parts.get(i), head, client, user);
             boolean besidePath = i > 0 && parts.get(i % 2 == 1 ? i : i - 1).equals(PATH);
             if (besidePath && part.startsWith("/") && !text.isEmpty() && text.charAt(text.length() - 1) == '/') {
                 // Avoid "//", which could be interpreted as the start of a host name.
@@ -121,10 +134,11 @@ public final class ValueTemplate {
         return text.toString().strip();
     }
 
-    private static String value(String placeholder, RequestHead head, InetAddress client) {
+    private static String value(String placeholder, RequestHead head, InetAddress client, String user) {
         return switch (placeholder) {
             case CLIENT -> client.getHostAddress().split("%", 2)[0];
             case HOST -> text(head, head.hostStart, head.hostEnd);
+            case USER -> user;
             case PATH -> path(head);
             default -> text(head, head.pathEnd, head.targetEnd);
         };

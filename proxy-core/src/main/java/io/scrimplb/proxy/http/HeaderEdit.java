@@ -1,8 +1,10 @@
 package io.scrimplb.proxy.http;
 
 import java.nio.charset.StandardCharsets;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Locale;
+import org.jspecify.annotations.Nullable;
 
 /** An immutable instruction to set, add or remove one header of a forwarded message. */
 public final class HeaderEdit {
@@ -12,10 +14,14 @@ public final class HeaderEdit {
     /** The header line that this edit adds, including its CRLF. Empty if the edit only removes a header. */
     private final byte[] line;
 
-    private HeaderEdit(String name, boolean replaces, byte[] line) {
+    /** The response statuses to which this edit is limited, or null if it always applies. */
+    private final @Nullable BitSet statuses;
+
+    private HeaderEdit(String name, boolean replaces, byte[] line, @Nullable BitSet statuses) {
         this.name = name.toLowerCase(Locale.ROOT);
         this.replaces = replaces;
         this.line = line;
+        this.statuses = statuses;
     }
 
     /**
@@ -24,18 +30,36 @@ public final class HeaderEdit {
      * @throws IllegalArgumentException if the name or value is invalid, or the header is managed by the proxy
      */
     public static HeaderEdit set(String name, String value) {
-        return new HeaderEdit(name, true, line(name, value));
+        return new HeaderEdit(name, true, line(name, value), null);
     }
 
     /** Returns an edit that adds a value and keeps any existing values. See {@link #set} for restrictions. */
     public static HeaderEdit add(String name, String value) {
-        return new HeaderEdit(name, false, line(name, value));
+        return new HeaderEdit(name, false, line(name, value), null);
     }
 
     /** Returns an edit that removes all values of a header. See {@link #set} for restrictions. */
     public static HeaderEdit remove(String name) {
         checkName(name);
-        return new HeaderEdit(name, true, new byte[0]);
+        return new HeaderEdit(name, true, new byte[0], null);
+    }
+
+    /** Returns a copy that removes the same headers but adds none; see {@link HeaderEdits#replace}. */
+    public HeaderEdit withoutValue() {
+        return new HeaderEdit(name, replaces, new byte[0], statuses);
+    }
+
+    /** Returns a copy that applies only to responses with the given statuses. The set must not be modified afterwards. */
+    public HeaderEdit withStatuses(BitSet wanted) {
+        return new HeaderEdit(name, replaces, line, wanted);
+    }
+
+    boolean dependsOnStatus() {
+        return statuses != null;
+    }
+
+    boolean appliesTo(int status) {
+        return statuses == null || statuses.get(status);
     }
 
     private static byte[] line(String name, String value) {

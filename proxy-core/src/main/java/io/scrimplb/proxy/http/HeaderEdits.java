@@ -14,6 +14,7 @@ public final class HeaderEdits {
     private final boolean anySpelling;
     private HeaderEdit[] edits = NONE;
     private int count;
+    private boolean dependsOnStatus;
     private List<String> reservedCookies = List.of();
     private @Nullable IdentityHeaders identity;
 
@@ -40,12 +41,41 @@ public final class HeaderEdits {
 
     /** Appends an edit. If it sets or removes a header, it overrides all earlier edits of that header. */
     public void put(HeaderEdit edit) {
-        if (setsReservedCookie(edit.line(), 0, edit.nameLength(), edit.line().length)) {
+        if (!setsReservedCookie(edit)) {
+            dependsOnStatus |= edit.dependsOnStatus();
+            append(edit, !edit.dependsOnStatus());
+        }
+    }
+
+    /** Replaces an edit without changing the order. Does nothing if a later edit has overridden {@code placeholder}. */
+    public void replace(HeaderEdit placeholder, HeaderEdit edit) {
+        for (int i = 0; i < count; i++) {
+            if (edits[i] == placeholder && !setsReservedCookie(edit)) {
+                edits[i] = edit;
+                return;
+            }
+        }
+    }
+
+    /** Discards the edits that are limited to other statuses. Must be called before the edits are applied to a response. */
+    public void selectStatus(int status) {
+        if (!dependsOnStatus) {
             return;
         }
+        HeaderEdit[] candidates = Arrays.copyOf(edits, count);
+        Arrays.fill(edits, null);
+        count = 0;
+        for (HeaderEdit edit : candidates) {
+            if (edit.appliesTo(status)) {
+                append(edit, true);
+            }
+        }
+    }
+
+    private void append(HeaderEdit edit, boolean overrides) {
         int kept = 0;
         for (int i = 0; i < count; i++) {
-            if (!edits[i].isUndoneBy(edit)) {
+            if (!overrides || !edits[i].isUndoneBy(edit)) {
                 edits[kept++] = edits[i];
             }
         }
@@ -62,6 +92,7 @@ public final class HeaderEdits {
             Arrays.fill(edits, null);
         }
         count = 0;
+        dependsOnStatus = false;
         reservedCookies = List.of();
         identity = null;
     }
@@ -95,6 +126,10 @@ public final class HeaderEdits {
                 lines.kind[i] = HeaderField.HOP_BY_HOP;
             }
         }
+    }
+
+    private boolean setsReservedCookie(HeaderEdit edit) {
+        return setsReservedCookie(edit.line(), 0, edit.nameLength(), edit.line().length);
     }
 
     /**

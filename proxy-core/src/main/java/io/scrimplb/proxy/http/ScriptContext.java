@@ -31,6 +31,14 @@ public record ScriptContext(
      */
     public record User(String scheme, String name) {
         public static final User NOBODY = new User("", "");
+
+        /** The scheme of a client certificate, whose subject is the name. Scripts do not get it as their user. */
+        public static final String CERTIFICATE = "Certificate";
+
+        /** Returns the user after a further login. The later one counts, unless it has no name or is only a certificate. */
+        public User followedBy(User later) {
+            return !name.isEmpty() && (later.name.isEmpty() || later.scheme.equals(CERTIFICATE)) ? this : later;
+        }
     }
 
     /**

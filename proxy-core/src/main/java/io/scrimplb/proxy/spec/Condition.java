@@ -16,8 +16,8 @@ import java.util.TreeMap;
  *     only the last
  * @param methods upper-case methods. GET also matches HEAD
  * @param clients CIDR ranges or single addresses
- * @param headers the accepted values by header name. Every listed header must match. A value may end with the wildcard
- *     {@code *}
+ * @param headers the accepted values by header name. Every listed header must match. A value may have the wildcard
+ *     {@code *} at either end or at both ends
  */
 public record Condition(
         List<String> domains,

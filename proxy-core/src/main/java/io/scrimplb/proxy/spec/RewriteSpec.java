@@ -23,4 +23,9 @@ public record RewriteSpec(List<String> prefixes, boolean whole, String path, Str
     public RewriteSpec orWith(List<String> ofRoutes) {
         return prefixes.isEmpty() ? new RewriteSpec(ofRoutes, whole, path, host) : this;
     }
+
+    /** Returns the name or address in {@link #host}. */
+    public String hostWithoutPort() {
+        return host.replaceFirst(":[0-9]+$", "");
+    }
 }

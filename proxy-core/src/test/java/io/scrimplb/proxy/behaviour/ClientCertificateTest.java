@@ -250,4 +250,16 @@ final class ClientCertificateTest {
         MessageHead head = closed.next().head();
         assertThat(head.all("X-Client-Subject")).containsExactly("CN=J\\C3\\BCrgen\\0D\\0AX-Admin: 1\\20");
     }
+
+    @Test
+    void theSubjectIsTheUserUnlessThereIsAnotherLogin() throws Exception {
+        proxy.start(site(
+                DynamicHeadersTest.SHOW_USER,
+                ConditionTest.when("paths=/in", DynamicHeadersTest.login("bob")),
+                ONLY_STAFF));
+
+        assertThat(get(showing(ANNA, CLOSED), CLOSED, "/").head().all("X-User")).containsExactly("CN=anna");
+        assertThat(get(showing(ANNA, CLOSED), CLOSED, "/in").head().all("X-User"))
+                .containsExactly("bob");
+    }
 }

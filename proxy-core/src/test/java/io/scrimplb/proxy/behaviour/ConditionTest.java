@@ -71,6 +71,13 @@ class ConditionTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
         paths=/admin              | GET /admin                |                  | 403
+        A=*GPTBot*,*x*            | GET /                     | A: (gptbot/1.2)  | 403
+        A=*GPTBot*                | GET /                     | A: GPTBot        | 403
+        A=*GPTBot*                | GET /                     | A: GPT Bot       | 200
+        A=*GPTBot*                | GET /                     |                  | 200
+        A=*Bot                    | GET /                     | A: a bot         | 403
+        A=*Bot                    | GET /                     | A: bots          | 200
+        A=*Bot                    | GET /                     | A: t             | 200
         paths=/admin/             | GET /admin/x?y            |                  | 403
         paths=/admin              | GET /administrator        |                  | 200
         paths=/admin              | GET /x/admin              |                  | 200

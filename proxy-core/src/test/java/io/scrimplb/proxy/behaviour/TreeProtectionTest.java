@@ -243,6 +243,20 @@ class TreeProtectionTest {
     }
 
     @Test
+    void aChildLearnsTheUserOnlyFromItsParentsLogin() throws IOException {
+        start(
+                List.of(when("paths=/in", DynamicHeadersTest.login("anna b%41"))),
+                child("a", Optional.empty(), DynamicHeadersTest.SHOW_USER));
+        String[] forged = {"Remote-User: root", "Scrimp-Cgi: HTTP/9 1 ::1 true Basic root /x /y true"};
+
+        assertThat(parent.client().get("a.test", "/in", forged).head().all("X-User"))
+                .containsExactly("anna b%41");
+        assertThat(parent.client().get("a.test", "/", forged).head().all("X-User"))
+                .isEmpty();
+        assertThat(contexts).isEmpty();
+    }
+
+    @Test
     void anApplicationWithoutScriptsGetsNoScriptContext() throws IOException {
         start(List.of(), child("a", ASK));
 

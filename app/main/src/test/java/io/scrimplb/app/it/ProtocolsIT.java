@@ -7,6 +7,7 @@ import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsExchange;
 import com.sun.net.httpserver.HttpsServer;
 import io.scrimplb.app.core.certificates.TestCertificateAuthority;
+import io.scrimplb.testing.Prerequisite;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -18,7 +19,9 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import javax.net.ssl.ExtendedSSLSession;
 import javax.net.ssl.SNIServerName;
 import org.junit.jupiter.api.Test;
@@ -79,6 +82,78 @@ class ProtocolsIT {
         });
     }
 
+    @Test
+    void filtersChooseTheServerNameAndGuardTheResponses() throws Exception {
+        Prerequisite.program("curl");
+        String secret = "q7Zr2LxV9mTb4KcW8nHs1YdG6pJf3AeU";
+        Path apps = Files.createDirectory(directory.resolve("apps.d"));
+        Path ca = Files.writeString(directory.resolve("ca.pem"), TestCertificateAuthority.pem(OWN.certificate()));
+        Path shop = apps.resolve("shop.yaml");
+        String settings = """
+                domains: shop.test
+                listen-port: %d
+                port: %d
+                protocol: https
+                backend-tls: {ca: %s}
+                health: {path: /}
+                filters:
+                  - rewrite: {host: "one.test:8443"}
+                  - when: {headers: {User-Agent: ["*CCBot*", "*GPTBot*"]}}
+                    respond: 403
+                  - headers: {response: {status: [2xx, 304], set: {Cache-Control: immutable}}}
+                  - headers: {response: {status: 401, set: {X-Help: ask anna}}}
+                  - when: {paths: /me}
+                    headers: {response: {set: {X-User: "{user}"}}}
+                    auth: {users: {anna: "$apr1$IweQ4f74$4j4GLKjJhB.l6F2kisbl0/"}}
+                """.formatted(port, https(OWN.issue("one.test", "two.test")), ca);
+        Files.writeString(shop, settings);
+        Site site = new Site(rig, directory);
+        Path chain = directory.resolve("chain.pem");
+        Path key = directory.resolve("key.pem");
+        PUBLIC.issue("shop.test").write(chain, key);
+        site.balancer(config -> config.put("cluster-secret", secret)
+                .withObject("/load-balancer-config")
+                .put("https-redirect-port", "off")
+                .put("tls-chain-location", chain.toString())
+                .put("tls-key-location", key.toString()));
+        Path file = site.backendFile(config -> config.put("cluster-secret", secret)
+                .putObject("backend-config")
+                .put("tunnel", "on")
+                .put("application-config-dir", apps.toString()));
+        rig.scrimp("backend", "-c", file.toString()).start();
+
+        Waiting.until(
+                "the rewritten host is the SNI",
+                () -> get("shop", PUBLIC).body().equals("asked for one.test"));
+        assertThat(curl("/me", "-u", "anna:secret"))
+                .contains("x-user: anna", "immutable", "location: https://shop.test/next")
+                .doesNotContain("x-help");
+        assertThat(curl("/me", "-u", "anna:wrong")).contains(" 401", "x-help").doesNotContain("x-user");
+        assertThat(curl("/", "-H", "User-Agent: a", "-H", "User-Agent: Mozilla/5.0 (compatible; GPTBot/1.2)"))
+                .contains(" 403")
+                .doesNotContain("immutable");
+
+        TestCertificateAuthority.replace(shop, settings.replace("one.test", "two.test"));
+        Waiting.until(
+                "pooled connections are replaced",
+                () -> get("shop", PUBLIC).body().equals("asked for two.test"));
+        TestCertificateAuthority.replace(shop, settings.replace("one.test", "other.test"));
+        Waiting.until("the certificate is refused", () -> get("shop", PUBLIC).status() >= 502);
+        TestCertificateAuthority.replace(shop, settings.replace("{ca:", "{server-name: two.test, ca:"));
+        Waiting.until(
+                "server-name takes precedence", () -> get("shop", PUBLIC).body().equals("asked for two.test"));
+    }
+
+    /** Returns the whole response in lower case. */
+    private String curl(String path, String... options) throws IOException {
+        List<String> command = new ArrayList<>(List.of(
+                "curl", "-ski", "--noproxy", "*", "--connect-to", "::127.0.0.1:" + port, "https://shop.test" + path));
+        command.addAll(List.of(options));
+        try (var output = new ProcessBuilder(command).start().getInputStream()) {
+            return new String(output.readAllBytes(), StandardCharsets.ISO_8859_1).toLowerCase(Locale.ROOT);
+        }
+    }
+
     private HttpClientConnection.Reply get(String name, TestCertificateAuthority authority) throws IOException {
         try (HttpClientConnection exchange = HttpClientConnection.tls(port, name + ".test", Trust.in(authority))) {
             return exchange.get(name + ".test", "/");
@@ -105,6 +180,7 @@ class ProtocolsIT {
             ExtendedSSLSession session = (ExtendedSSLSession) ((HttpsExchange) exchange).getSSLSession();
             List<SNIServerName> names = session.getRequestedServerNames();
             byte[] body = ("asked for " + new String(names.get(0).getEncoded(), StandardCharsets.US_ASCII)).getBytes();
+            exchange.getResponseHeaders().add("Location", "http://shop.test/next");
             exchange.sendResponseHeaders(200, body.length);
             exchange.getResponseBody().write(body);
             exchange.close();

@@ -517,10 +517,11 @@ final class ForwardAuthTest {
         site.operator(
                 "shop",
                 "shop.example.com/",
-                "'filters': [{'headers': {'request': {'set': {'Remote-User': 'root', 'Remote-Groups': 'admins'}}}}, {'auth': {'login': 'sso'}}]");
+                "'filters': [{'headers': {'request': {'set': {'X-Name': '{user}', 'Remote-User': 'root', 'Remote-Groups': 'admins'}}}}, {'auth': {'login': 'sso'}}]");
 
         assertThat(site.get("shop.example.com/", SESSION).status()).isEqualTo(200);
 
+        assertThat(site.last().values("X-Name")).containsExactly("anna");
         assertThat(site.last().values("Remote-User")).containsExactly("anna");
         assertThat(site.last().values("Remote-Groups")).isEmpty();
         assertThat(lastAsked().values("X-Forwarded-Port")).containsExactly("80");

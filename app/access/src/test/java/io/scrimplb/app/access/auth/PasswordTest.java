@@ -126,6 +126,23 @@ final class PasswordTest {
     }
 
     @Test
+    void theUserPlaceholderCannotBeForged() throws IOException {
+        site.operator(
+                "app",
+                "a.test/",
+                WITH_OPEN_API.replace(
+                        "[{'unless'", "[{'headers': {'request': {'set': {'X-Mail': '{user}@{host}'}}}}, {'unless'"));
+
+        for (String check : List.of("hashed", "cached")) {
+            site.get("a.test/", ANNA, "X-Mail: forged", "Connection: X-Mail");
+            assertThat(site.last().values("X-Mail")).as(check).containsExactly("anna@a.test");
+        }
+        site.get("a.test/api", basic("root", "x"), "X-Mail: forged", "X_Mail: forged", "Remote-User: forged");
+        assertThat(site.last().values("X-Mail")).isEmpty();
+        assertThat(site.last().all()).doesNotContain("forged");
+    }
+
+    @Test
     void aPasswordIsHashedOnceUntilItsHashChanges() throws IOException {
         site.operator("app", "a.test/", PROTECTED).operator("other", "b.test/", PROTECTED);
 

@@ -132,8 +132,12 @@ final class AddOptions {
             if (parts.length < 2) {
                 throw usage("--header needs 'NAME: VALUE', not " + QuotedText.quote(header));
             }
-            ObjectNode set =
-                    filter(filters, "headers", entry -> !entry.has("unless")).withObject("/headers/response/set");
+            ObjectNode set = filter(
+                            filters,
+                            "headers",
+                            entry -> !entry.has("unless")
+                                    && !entry.at("/headers/response").has("status"))
+                    .withObject("/headers/response/set");
             String name = parts[0].strip();
             set.properties()
                     .removeIf(old ->

@@ -89,7 +89,8 @@ final class ApplicationSchema {
             "server-name",
             NetworkTypes.EXACT_DOMAIN,
             "Server name that the load balancer sends (SNI). The application's certificate must match this name. Default:"
-                    + " the first domain that is not a wildcard, otherwise the address.");
+                    + " the host of a 'rewrite' filter without a condition, otherwise the first domain that is not a"
+                    + " wildcard, otherwise the address.");
     static final Key<Boolean> INSECURE = Key.of(
                     "insecure",
                     ScalarTypes.BOOLEAN,

@@ -42,10 +42,11 @@ final class ConditionSchema {
     });
 
     private static final ScalarType<String> HEADER_VALUE = new ScalarType<>("text", text -> {
-        if (text.matches("\\*|(?![*~^ ])[ -~]{1,1024}(?<! )")) {
+        if (text.matches("\\*|(?:\\*[ -~&&[^*]]{1,1022}\\*?|(?![*~^ ])[ -~]{1,1024})(?<! )")) {
             return text;
         }
-        throw new BadValueException("must be an exact value or a prefix followed by *, not " + QuotedText.quote(text));
+        throw new BadValueException(
+                "must be an exact value, or have * at one or both ends as in *bot*, not " + QuotedText.quote(text));
     });
 
     private static final Key<List<String>> DOMAINS =
@@ -68,8 +69,8 @@ final class ConditionSchema {
     private static final Key<Map<String, List<String>>> HEADERS = Key.of(
                     "headers",
                     new MapType<>("names and values", HEADER_NAME, new ListType<>("values", HEADER_VALUE)),
-                    "Headers to match, each with one value or a list of values. A value that ends in *"
-                            + " matches as a prefix.")
+                    "Headers to match, each with one value or a list of values. A * at the start or end of a value"
+                            + " matches any text. A value may have both.")
             .masked();
 
     private static final List<Key<?>> PARTS = List.of(DOMAINS, PATHS, EXACT_PATHS, SUFFIXES, METHODS, CLIENTS, HEADERS);

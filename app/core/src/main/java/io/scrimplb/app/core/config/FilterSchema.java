@@ -24,6 +24,7 @@ import io.scrimplb.proxy.spec.FilterSpec;
 import io.scrimplb.proxy.spec.HeaderEditSpec;
 import io.scrimplb.proxy.spec.HeadersSpec;
 import io.scrimplb.proxy.spec.RateLimitSpec;
+import io.scrimplb.proxy.spec.StatusRange;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -32,6 +33,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -82,6 +84,24 @@ public final class FilterSchema {
         throw new BadValueException(
                 "must be 'client' or 'header:NAME', such as header:X-Api-Key, not " + QuotedText.quote(text));
     });
+
+    private static final Pattern STATUS = Pattern.compile("([1-5][0-9]{2})(?:-([1-5][0-9]{2}))?");
+
+    private static final ScalarType<StatusRange> STATUS_RANGE = new ScalarType<>("status code or range", text -> {
+        Matcher matcher = STATUS.matcher(text.replaceFirst("^(?<class>[1-5])(?:xx|XX)$", "${class}00-${class}99"));
+        if (matcher.matches()) {
+            int first = Integer.parseInt(matcher.group(1));
+            int last = matcher.group(2) == null ? first : Integer.parseInt(matcher.group(2));
+            if (first <= last) {
+                return new StatusRange(first, last);
+            }
+        }
+        throw new BadValueException(
+                "must be a status code such as 200, a class such as 2xx, or a range such as 200-399, not "
+                        + QuotedText.quote(text));
+    });
+
+    static final ListType<StatusRange> STATUSES = new ListType<>("status codes and ranges", STATUS_RANGE);
 
     static final Key<Integer> REQUESTS = Key.of(
                     "requests", ScalarTypes.integer(1, MILLION), "Number of requests in each period.")
@@ -152,7 +172,7 @@ public final class FilterSchema {
             "set",
             HEADER_VALUES,
             "Headers to set. They replace existing headers with the same name. Values may contain"
-                    + " {client}, {host}, {path} and {query}.");
+                    + " {client}, {host}, {path}, {query} and {user}.");
     static final Key<Map<String, String>> ADD =
             Key.of("add", HEADER_VALUES, "Headers to add, keeping existing headers with the same name.");
     static final Key<List<String>> REMOVE =
@@ -161,9 +181,16 @@ public final class FilterSchema {
             "request",
             ObjectType.optional(SET, ADD, REMOVE),
             "Changes to the request headers sent to the application.");
+    static final Key<List<StatusRange>> RESPONSE_STATUS = Key.of(
+            "status",
+            STATUSES,
+            "Changes only responses with one of these statuses, such as 200, 2xx or 200-399. Default: all responses.");
     static final Key<Values> RESPONSE = Key.of(
             "response",
-            ObjectType.optional(SET, ADD, REMOVE),
+            ObjectType.optional(SET, ADD, REMOVE, RESPONSE_STATUS)
+                    .checkedBy(response -> response.has(RESPONSE_STATUS) && response.is(RESPONSE_STATUS, List::isEmpty)
+                            ? Optional.of("status is empty; give it a value, or remove it")
+                            : Optional.empty()),
             "Changes to response headers, including those of the load balancer's own error responses.");
     static final Key<Values> HEADERS = Key.of("headers", ObjectType.optional(REQUEST, RESPONSE), "Changes headers.");
 
@@ -227,7 +254,12 @@ public final class FilterSchema {
             filters.add(new DenySpec(clients(entry, DENY)));
         }
         entry.find(HEADERS)
-                .ifPresent(headers -> filters.add(new HeadersSpec(edit(headers, REQUEST), edit(headers, RESPONSE))));
+                .ifPresent(headers -> filters.add(new HeadersSpec(
+                        edit(headers, REQUEST),
+                        edit(headers, RESPONSE),
+                        headers.find(RESPONSE)
+                                .map(response -> response.need(RESPONSE_STATUS))
+                                .orElse(List.of()))));
         entry.find(RATE_LIMIT).map(FilterSchema::rateLimit).ifPresent(filters::add);
         entry.find(AuthSchema.AUTH).map(AuthSchema::filters).ifPresent(filters::addAll);
         entry.find(BODY_BYTES).map(BodyLimitFilter::new).ifPresent(filters::add);

@@ -50,8 +50,8 @@ final class RespondSchema {
 
     private static final Key<Integer> STATUS = Key.of(
             "status", ScalarTypes.integer(200, 599), "Status code. Default: 302 with a location, otherwise 200.");
-    private static final Key<String> LOCATION =
-            Key.of("location", URL, "Target URL of a redirect. May contain {host}, {path}, {query} and {client}.");
+    private static final Key<String> LOCATION = Key.of(
+            "location", URL, "Target URL of a redirect. May contain {host}, {path}, {query}, {client} and {user}.");
     private static final Key<String> TYPE =
             Key.of("type", MEDIA_TYPE, "Media type of the body.").defaultsTo(RespondSpec.PLAIN_TEXT);
     private static final Key<String> BODY = Key.of("body", TEXT, "Body of the response. Empty by default.");

@@ -9,7 +9,6 @@ import io.scrimplb.app.model.schema.BadValueException;
 import io.scrimplb.app.model.schema.Key;
 import io.scrimplb.app.model.schema.NetworkTypes;
 import io.scrimplb.app.model.schema.ScalarTypes;
-import io.scrimplb.app.model.schema.ValueType.ListType;
 import io.scrimplb.app.model.schema.ValueType.ObjectType;
 import io.scrimplb.app.model.schema.ValueType.ScalarType;
 import io.scrimplb.app.model.schema.Values;
@@ -27,12 +26,10 @@ import io.scrimplb.proxy.spec.HealthSpec;
 import io.scrimplb.proxy.spec.QueueSpec;
 import io.scrimplb.proxy.spec.RateLimitSpec;
 import io.scrimplb.proxy.spec.SiteSpec;
-import io.scrimplb.proxy.spec.StatusRange;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
@@ -51,20 +48,6 @@ final class SettingsSchema {
 
     private static final Duration HOUR = Duration.ofHours(1);
     private static final Pattern REQUEST_PATH = Pattern.compile("/[\\x21-\\x22\\x24-\\x7e]{0,1023}");
-    private static final Pattern STATUS = Pattern.compile("([1-5][0-9]{2})(?:-([1-5][0-9]{2}))?");
-
-    private static final ScalarType<StatusRange> STATUS_RANGE = new ScalarType<>("status code or range", text -> {
-        Matcher matcher = STATUS.matcher(text);
-        if (matcher.matches()) {
-            int first = Integer.parseInt(matcher.group(1));
-            int last = matcher.group(2) == null ? first : Integer.parseInt(matcher.group(2));
-            if (first <= last) {
-                return new StatusRange(first, last);
-            }
-        }
-        throw new BadValueException(
-                "must be a status code such as 200, or a range such as 200-399, not " + QuotedText.quote(text));
-    });
 
     /**
      * The path of a health check. It is copied into a request, so only characters that are valid in a request line are
@@ -91,10 +74,7 @@ final class SettingsSchema {
                             NetworkTypes.HOST_HEADER,
                             "Host header of the request, optionally with a port. Default: the"
                                     + " application's first domain."),
-                    Key.of(
-                                    "expected-status",
-                                    new ListType<>("status codes and ranges", STATUS_RANGE),
-                                    "Status codes that count as healthy.")
+                    Key.of("expected-status", FilterSchema.STATUSES, "Status codes that count as healthy.")
                             .defaultsTo("200-399"),
                     Key.of("interval", ScalarTypes.duration(SHORTEST_INTERVAL, HOUR), "Time between two checks.")
                             .defaultsTo("5s"),

@@ -60,7 +60,12 @@ class AnnouncementRequestTest {
         {'unless': [{'paths': []}], 'allow': '10.0.0.1'}      | paths is empty
         {'when': {'paths': '/a/*'}, 'deny': '10.0.0.1'}       | is a pattern
         {'when': {'suffixes': '*.php'}, 'respond': 404}       | such as .php
-        {'when': {'headers': {'A': '*b*'}}, 'respond': 404}   | an exact value or a prefix
+        {'when': {'headers': {'A': '*a*b*'}}, 'respond': 404} | at one or both ends
+        {'when': {'headers': {'A': '**'}}, 'respond': 404}    | at one or both ends
+        {'headers': {'response': {'status': '6xx'}}}          | a class such as 2xx
+        {'headers': {'response': {'status': []}}}             | status is empty
+        {'headers': {'request': {'status': 200}}}             | unknown key
+        {'rewrite': {'host': '{host}'}}                       | must be a domain
         {'respond': 301}                                      | add a location
         {'respond': {'status': 200, 'location': '/a'}}        | 'location' needs the status 301
         {'respond': {'location': 'example.com'}}              | must begin with https://

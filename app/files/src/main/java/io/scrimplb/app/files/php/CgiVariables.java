@@ -110,7 +110,7 @@ final class CgiVariables {
      * an unverified {@code Authorization} header.
      */
     private static void addUser(Map<String, String> variables, RequestInfo request, ScriptContext.User user) {
-        if (user.name().isEmpty()) {
+        if (user.name().isEmpty() || user.scheme().equals(ScriptContext.User.CERTIFICATE)) {
             // Clients cannot forge Remote-User, because the load balancer strips it from their requests. If the header
             // is present, a trusted authentication proxy or a filter has set it.
             variables.put("REMOTE_USER", request.header("Remote-User").orElse(""));

@@ -240,6 +240,22 @@ class ApplicationCommandsTest {
     }
 
     @Test
+    void aHeaderForAllResponsesDoesNotJoinAFilterForSomeStatuses() throws Exception {
+        Path blog = Files.writeString(apps.resolve("blog.yaml"), """
+                port: %d
+                domains: a.test
+                paths: /blog
+                filters:
+                  - headers: {response: {status: 2xx, set: {A: b}}}
+                """.formatted(site));
+        await().until(() -> scrimp("list").contains("blog"));
+
+        assertThat(scrimp("add", "blog", "--header", "X-Frame-Options: DENY")).startsWith("0 ");
+
+        assertThat(blog).content().contains("{status: 2xx, set: {A: b}}", "DENY");
+    }
+
+    @Test
     void addAndRemoveChangeOnlyTheirOwnPartOfAFile() throws Exception {
         Path both = Files.writeString(apps.resolve("both.yaml"), """
                 # Two applications.

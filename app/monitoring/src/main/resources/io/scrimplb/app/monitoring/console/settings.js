@@ -29,7 +29,7 @@ const hasOnly = (object, ...keys) => typeof object === 'object' && Object.keys(o
 const EDITABLE = {
   allow: () => true,
   auth: auth => hasOnly(auth, 'users') || hasOnly(auth, 'login', 'emails', 'groups'),
-  headers: () => true,
+  headers: headers => !headers.response?.status,
   respond: respond => hasOnly(respond, 'status', 'location') && Boolean(respond.location),
 };
 /** The filters in front of which a new one goes. */

@@ -328,7 +328,7 @@ final class ApplicationPlanner {
                 application.name(),
                 settings.balance(),
                 endpoints,
-                terms.toSpec(protocol, domain),
+                terms.toSpec(protocol, domain, filters),
                 health.with(decisive.map(offer -> site(offer.routes())).orElse(SiteSpec.UNKNOWN))
                         .with(decisive.map(offer -> allowedTimeouts(application.name(), offer, findings))
                                 .orElse(health.timeouts())),

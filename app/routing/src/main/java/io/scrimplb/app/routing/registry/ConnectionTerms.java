@@ -7,8 +7,10 @@ import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.proxy.spec.ConnectionSpec;
 import io.scrimplb.proxy.spec.EndpointProtocol;
 import io.scrimplb.proxy.spec.EndpointTlsSpec;
+import io.scrimplb.proxy.spec.FilterSpec;
 import io.scrimplb.proxy.spec.HstsSpec;
 import io.scrimplb.proxy.spec.ProxyProtocol;
+import io.scrimplb.proxy.spec.RewriteSpec;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.List;
@@ -19,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  * The settings for connecting to an application's endpoints. All endpoints of an application share these settings, even
  * if their backends announced different ones.
  *
- * @param tls how to verify an endpoint's certificate. The server name to expect defaults to the application's first
- *     non-wildcard domain
+ * @param tls how to verify an endpoint's certificate. The server name to expect defaults to the rewritten host, or
+ *     else to the application's first non-wildcard domain
  * @param hsts the HSTS header to send to clients, if any
  */
 record ConnectionTerms(EndpointTlsSpec tls, ProxyProtocol proxyProtocol, Optional<HstsSpec> hsts) {
@@ -64,10 +66,27 @@ record ConnectionTerms(EndpointTlsSpec tls, ProxyProtocol proxyProtocol, Optiona
         return new ConnectionTerms(tls, proxyProtocol, hsts.map(header -> new HstsSpec(header.maxAge(), false)));
     }
 
-    /** @param domain the default server name, or empty to use the endpoint's address */
-    ConnectionSpec toSpec(ApplicationProtocol protocol, Optional<String> domain) {
+    /**
+     * Returns the host name that the filters give to every request, without its port. Conditional rewrites do not count,
+     * because all requests share the connections. Neither does an IP address, which SNI cannot carry (RFC 6066, 3).
+     */
+    private static Optional<String> rewrittenHost(List<FilterSpec> filters) {
+        for (FilterSpec filter : filters) {
+            if (filter instanceof RewriteSpec rewrite && !rewrite.host().isEmpty()) {
+                String host = rewrite.hostWithoutPort();
+                return host.matches("[0-9.]+|\\[.*") ? Optional.empty() : Optional.of(host);
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** @param domain the server name if the filters rewrite no host, or empty to use the endpoint's address */
+    ConnectionSpec toSpec(ApplicationProtocol protocol, Optional<String> domain, List<FilterSpec> filters) {
         EndpointTlsSpec verification = protocol == ApplicationProtocol.HTTPS
-                ? new EndpointTlsSpec(tls.authorities(), tls.serverName().or(() -> domain), tls.insecure())
+                ? new EndpointTlsSpec(
+                        tls.authorities(),
+                        tls.serverName().or(() -> rewrittenHost(filters)).or(() -> domain),
+                        tls.insecure())
                 : EndpointTlsSpec.DEFAULT;
         return new ConnectionSpec(
                 switch (protocol) {

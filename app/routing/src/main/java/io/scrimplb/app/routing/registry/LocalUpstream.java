@@ -59,7 +59,8 @@ public final class LocalUpstream {
                             application.identity(),
                             BalancePolicy.ROUND_ROBIN,
                             List.of(new EndpointSpec(address, OfferValidator.content(application.options()))),
-                            ConnectionTerms.of(application.options()).toSpec(application.protocol(), domain))
+                            ConnectionTerms.of(application.options())
+                                    .toSpec(application.protocol(), domain, settings.filters()))
                     .with(ApplicationPlanner.health(settings.health(), application.protocol())
                             .with(site))
                     .with(settings.filters().stream()

@@ -178,9 +178,7 @@ final class OfferValidator {
                 && (TunnelAddress.is(endpoint.getAddress())
                         || endpoint.getAddress().isLoopbackAddress());
         return filters.stream()
-                .map(filter -> filter.unconditional() instanceof RewriteSpec rewrite
-                        ? rewrite.host().replaceFirst(":[0-9]+$", "")
-                        : "")
+                .map(filter -> filter.unconditional() instanceof RewriteSpec rewrite ? rewrite.hostWithoutPort() : "")
                 .filter(host -> !host.isEmpty()
                         && !(LOCAL_HOSTS.contains(host)
                                 ? local
