@@ -71,6 +71,9 @@ def ask(address, request, headers):
     if response.getheader("Content-Encoding") == "gzip":
         body = gzip.decompress(body)
     lines = sorted(f"{name.lower()}: {value}" for name, value in response.getheaders() if name.lower() not in IGNORED)
+    if not response.getheader("Content-Encoding"):
+        # A known difference: we also mark the uncompressed variant of a response (RFC 9110, 12.5.5).
+        lines = [line for line in lines if line != "vary: Accept-Encoding"]
     if body.startswith(b"application got"):
         return response.status, lines + body.decode().strip().splitlines()
     # Each proxy has its own error pages and its own realm.

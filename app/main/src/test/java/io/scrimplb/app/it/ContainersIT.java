@@ -162,6 +162,7 @@ class ContainersIT {
                         .put("labels", "traefik"),
                 Optional.of(state()));
 
+        assertThat(state().resolve("cluster/traefik-labels.txt")).isEmptyFile();
         Scrimp asked = rig.scrimp("confirm")
                 .environment("STATE_DIRECTORY", state().toString())
                 .run();

@@ -10,6 +10,7 @@ import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.metrics.Metrics;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.core.process.state.SavedStates;
+import io.scrimplb.app.core.process.state.StateDirectory;
 import io.scrimplb.app.routing.condition.DrainControl;
 import io.scrimplb.app.routing.local.DirectoryServers;
 import io.scrimplb.app.routing.local.LoadBalancerAddresses;
@@ -19,6 +20,7 @@ import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.MembershipEvents;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.TunnelMode;
+import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -69,14 +71,19 @@ public final class HostedApplications {
         this.audience = audience;
 
         Optional<DockerConfig> docker = loaded.onlyOrchestrator() ? Optional.empty() : DockerConfig.of(config, role);
-        TraefikConfirmation confirmation = files.isEmpty()
-                ? new TraefikConfirmation()
-                : new TraefikConfirmation(
-                        files.get().path(""),
-                        role,
-                        docker.isPresent() && docker.get().readsTraefik());
-        this.containers = docker.map(
-                settings -> new ContainerWatcher(settings, System.getenv(), tunnel != TunnelMode.OFF, confirmation));
+        boolean readsTraefik = docker.isPresent() && docker.get().readsTraefik();
+        if (files.isPresent() && !readsTraefik) {
+            markTraefikUnused(new StateDirectory(files.get().path("")));
+        }
+        if (docker.isPresent()) {
+            var confirmation = files.isPresent() && readsTraefik
+                    ? new TraefikConfirmation(files.get().path(""), role)
+                    : new TraefikConfirmation();
+            this.containers = Optional.of(
+                    new ContainerWatcher(docker.get(), System.getenv(), tunnel != TunnelMode.OFF, confirmation));
+        } else {
+            this.containers = Optional.empty();
+        }
 
         this.addresses = new ApplicationAddresses(role, advertised, admin);
         this.tunnels =
@@ -99,7 +106,9 @@ public final class HostedApplications {
         sources.add(applicationFiles);
 
         // Containers come last, so that the other sources win conflicts over names and routes.
-        containers.ifPresent(watcher -> sources.add(new ContainerApplications(watcher)));
+        if (containers.isPresent()) {
+            sources.add(new ContainerApplications(containers.get()));
+        }
 
         var offered = new OfferedApplications(
                 Stream.concat(Stream.of(configured), sources.stream())
@@ -123,6 +132,18 @@ public final class HostedApplications {
         offered.onDefinitions(deploys::definitionsChanged);
         announcer.onAnnounced(
                 () -> tunnels.offers(!announcer.announcement().applications().isEmpty()));
+    }
+
+    /** Ensures that turning on Traefik's labels later is not mistaken for an upgrade; see {@link TraefikConfirmation}. */
+    private static void markTraefikUnused(StateDirectory state) {
+        try {
+            if (state.read(TraefikConfirmation.FILE).isEmpty()) {
+                state.write(TraefikConfirmation.FILE, "");
+            }
+        } catch (IOException e) {
+            // SavedStates reports an unusable state directory when it opens.
+            return;
+        }
     }
 
     /** Updates the applications from a reloaded configuration. */

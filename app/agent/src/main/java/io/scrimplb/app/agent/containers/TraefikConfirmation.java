@@ -23,7 +23,8 @@ import org.slf4j.LoggerFactory;
  * upgrade.
  */
 public final class TraefikConfirmation {
-    private static final String FILE = "traefik-labels.txt";
+    public static final String FILE = "traefik-labels.txt";
+
     private static final String CONFIRMED = "(confirmed)";
 
     /** Stands for all hosts, if the earlier version has not recorded which ones it served. */
@@ -41,10 +42,8 @@ public final class TraefikConfirmation {
 
     /**
      * Reads or creates the file. This must happen before the process writes any other state.
-     *
-     * @param readsTraefik whether the configuration enables Traefik's labels
      */
-    public TraefikConfirmation(Path path, Role role, boolean readsTraefik) {
+    public TraefikConfirmation(Path path, Role role) {
         // No lock is taken, because a process that is being replaced still holds it.
         var state = new StateDirectory(path);
         this.directory = Optional.of(state);
@@ -53,14 +52,13 @@ public final class TraefikConfirmation {
             if (saved.isPresent()) {
                 lines = Set.copyOf(List.of(saved.get().split("\n", -1)));
             } else {
-                lines = readsTraefik ? servedBefore(state, role) : Set.of();
+                lines = servedBefore(state, role);
                 state.write(FILE, String.join("\n", lines));
             }
         } catch (IOException e) {
-            if (readsTraefik) {
-                LoggerFactory.getLogger(TraefikConfirmation.class)
-                        .warn("{} cannot be used: {}", path.resolve(FILE), IoErrorText.text(e));
-            }
+
+            LoggerFactory.getLogger(TraefikConfirmation.class)
+                    .warn("{} cannot be used: {}", path.resolve(FILE), IoErrorText.text(e));
         }
     }
 

@@ -171,7 +171,7 @@ final class TraefikLabelsTest {
     }
 
     private List<String> servedAfterStart(Role role) {
-        table = table(new TraefikConfirmation(state, role, true));
+        table = table(new TraefikConfirmation(state, role));
         run("a", RULE);
         run("b", "R.b.rule=Host(`b.test`)");
         run("refused-earlier", USER + "M.m.compress=true");
@@ -183,7 +183,7 @@ final class TraefikLabelsTest {
 
     @Test
     void onlyTheConfirmationPublishesContainersAndARestartDoesNot() throws IOException {
-        var confirmation = new TraefikConfirmation(state, Role.BACKEND, false);
+        var confirmation = new TraefikConfirmation(state, Role.BACKEND);
         Files.createFile(state.resolve("lock"));
         assertThat(servedAfterStart(Role.BACKEND)).isEmpty();
         confirmation.confirm();
