@@ -53,7 +53,8 @@ class DnsRegionsIT {
         assertAnswer(dig, "10.0.0.0/8", 16, AMERICA);
         assertAnswer(dig, "2001:db8:a:100::/56", 48, AMERICA);
         assertAnswer(dig, "11.0.0.0/24", 8, EUROPE, AMERICA, OFFICE);
-        assertAnswer(dig, "::ffff:10.1.2.0/120", 3, EUROPE, AMERICA, OFFICE);
+        // Resolvers shorten an IPv4-mapped subnet to this one.
+        assertAnswer(dig, "::/56", 3, EUROPE, AMERICA, OFFICE);
         assertAnswer(dig, "0.0.0.0/0", 0, EUROPE, AMERICA, OFFICE);
         for (String option : new String[] {"+noedns", "+tcp", "+subnet=0", "+subnet=::/0"}) {
             assertThat(dig.ask("-b", "127.0.0.2", "+short", option, ZONE))

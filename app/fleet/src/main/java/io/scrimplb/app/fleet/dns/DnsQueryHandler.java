@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
+import org.xbill.DNS.ClientSubnetOption;
 import org.xbill.DNS.DClass;
-import org.xbill.DNS.DNSInput;
 import org.xbill.DNS.EDNSOption;
 import org.xbill.DNS.ExtendedFlags;
 import org.xbill.DNS.Flags;
@@ -22,12 +22,11 @@ import org.xbill.DNS.Rcode;
 import org.xbill.DNS.Record;
 import org.xbill.DNS.Section;
 import org.xbill.DNS.Type;
-import org.xbill.DNS.WireParseException;
 
 /**
- * Builds responses to DNS queries (RFC 1035, with EDNS from RFC 6891 and client subnets from RFC 7871). To limit amplification attacks, only responses
- * that carry records from the zone may be longer than the query. Performs no I/O. Not thread-safe, except for {@link
- * #counts}.
+ * Builds responses to DNS queries (RFC 1035, with EDNS from RFC 6891 and client subnets from RFC 7871). To limit
+ * amplification attacks, only responses that carry records from the zone may be longer than the query. Performs no I/O.
+ * Not thread-safe, except for {@link #counts}.
  */
 final class DnsQueryHandler {
     /** Maximum size of a query or UDP response. This fits on any IPv6 path without fragmentation. */
@@ -47,12 +46,15 @@ final class DnsQueryHandler {
      */
     private static final int FIRST_CLIENT_PORT = 1_024;
 
+    /** The size of an OPT record without options. */
+    private static final int MIN_OPT_BYTES = 11;
+
     /** @param badOptions whether the EDNS options are malformed, although the rest of the query is valid */
     private record Query(
             Header header,
             Record question,
             @Nullable OPTRecord edns,
-            @Nullable ClientSubnet subnet,
+            @Nullable ClientSubnetOption subnet,
             boolean badOptions) {}
 
     private final Zone zone;
@@ -130,7 +132,7 @@ final class DnsQueryHandler {
         }
         Message response = emptyResponse(query);
         OPTRecord edns = query.edns();
-        ClientSubnet subnet = query.subnet();
+        ClientSubnetOption subnet = query.subnet();
         boolean badVersion = edns != null && edns.getVersion() != 0;
         int scopeBits = 0;
         if (truncate) {
@@ -143,8 +145,9 @@ final class DnsQueryHandler {
             malformed.increment();
             response.getHeader().setRcode(Rcode.FORMERR);
         } else {
-            byte[] client = subnet == null || subnet.isWithheld() ? sender.getAddress() : subnet.address();
-            scopeBits = answer(query.question(), client, response);
+            // The sender can name any subnet, so it must never be used for limits or access control.
+            InetAddress client = subnet == null || subnet.getSourcePrefixLength() == 0 ? sender : subnet.getAddress();
+            scopeBits = answer(query.question(), client.getAddress(), response);
         }
         int room = PLAIN_UDP_BYTES;
         if (edns != null) {
@@ -153,7 +156,7 @@ final class DnsQueryHandler {
             // Without regions, omit the option, which tells resolvers that they need not reveal their clients'
             // networks.
             List<EDNSOption> options = subnet != null && zone.hasRegions() && !badVersion
-                    ? List.of(subnet.toResponse(scopeBits))
+                    ? List.of(withScope(subnet, scopeBits))
                     : List.of();
             response.addRecord(
                     new OPTRecord(MAX_BYTES, upper, 0, edns.getFlags() & ExtendedFlags.DO, options),
@@ -161,6 +164,11 @@ final class DnsQueryHandler {
             room = Math.max(room, Math.min(edns.getPayloadSize(), MAX_BYTES));
         }
         return response.toWire(udp ? Math.min(room, wire.length + MAX_GROWTH_BYTES) : Message.MAXLENGTH);
+    }
+
+    private static ClientSubnetOption withScope(ClientSubnetOption subnet, int scopeBits) {
+        int sourceBits = subnet.getSourcePrefixLength();
+        return new ClientSubnetOption(sourceBits, sourceBits == 0 ? 0 : scopeBits, subnet.getAddress());
     }
 
     /** Parses a query. Returns null unless it consists of exactly one question and an optional EDNS record. */
@@ -176,16 +184,18 @@ final class DnsQueryHandler {
                     || additional > 1) {
                 return null;
             }
-            DNSInput in = new DNSInput(wire);
-            in.jump(Header.LENGTH);
-            Name name = new Name(in);
+            byte[] records = Arrays.copyOfRange(wire, Header.LENGTH, wire.length);
+            Record question = Record.fromWire(records, Section.QUESTION);
+            byte[] uncompressed = question.toWire(Section.QUESTION);
             // Reject a question that uses DNS name compression. The response would repeat the name in full and so be
             // larger than the query, which helps amplification attacks.
-            if (!Arrays.equals(name.toWire(), Arrays.copyOfRange(wire, Header.LENGTH, in.current()))) {
+            if (records.length < uncompressed.length
+                    || !Arrays.equals(uncompressed, Arrays.copyOf(records, uncompressed.length))) {
                 return null;
             }
-            Record question = Record.newRecord(name, in.readU16(), in.readU16());
-            return additional == 0 ? new Query(header, question, null, null, false) : parseEdns(header, question, in);
+            return additional == 0
+                    ? new Query(header, question, null, null, false)
+                    : parseEdns(header, question, Arrays.copyOfRange(records, uncompressed.length, records.length));
         } catch (IOException | RuntimeException e) {
             // dnsjava reports some invalid values with unchecked exceptions.
             return null;
@@ -193,16 +203,20 @@ final class DnsQueryHandler {
     }
 
     /** Parses the OPT record that follows the question (RFC 6891, 6.1.2). Returns null for any other record. */
-    private static @Nullable Query parseEdns(Header header, Record question, DNSInput in) throws WireParseException {
-        if (in.readU8() != 0 || in.readU16() != Type.OPT) {
+    private static @Nullable Query parseEdns(Header header, Record question, byte[] wire) throws IOException {
+        // Every record begins like a question. Check its type first, so that no other kind of record is ever parsed.
+        Record start = Record.fromWire(wire, Section.QUESTION);
+        if (start.getType() != Type.OPT || !start.getName().equals(Name.root) || wire.length < MIN_OPT_BYTES) {
             return null;
         }
-        OPTRecord edns = new OPTRecord(in.readU16(), in.readU8(), in.readU8(), in.readU16());
-        DNSInput options = new DNSInput(in.readByteArray(in.readU16()));
         try {
-            return new Query(header, question, edns, ClientSubnet.find(options), false);
-        } catch (WireParseException e) {
-            return new Query(header, question, edns, null, true);
+            OPTRecord edns = (OPTRecord) Record.fromWire(wire, Section.ADDITIONAL);
+            List<EDNSOption> subnets = edns.getOptions(EDNSOption.Code.CLIENT_SUBNET);
+            ClientSubnetOption subnet = subnets.isEmpty() ? null : (ClientSubnetOption) subnets.get(0);
+            boolean invalid = subnets.size() > 1 || (subnet != null && subnet.getScopePrefixLength() != 0);
+            return new Query(header, question, edns, invalid ? null : subnet, invalid);
+        } catch (IOException | IllegalArgumentException e) {
+            return new Query(header, question, new OPTRecord(PLAIN_UDP_BYTES, 0, 0), null, true);
         }
     }
 

@@ -68,6 +68,8 @@ class RegionsTest {
         "empty, ''",
         "unknown family, 000308000a",
         "address without a family, 000008000a",
+        "family 0, 00000000",
+        "IPv4-mapped address, 0002780000000000000000000000ffff0a0102",
         "prefix too long, 000121000a00000000",
         "address too short, 000118000a00",
         "address too long, 000108000a00",
