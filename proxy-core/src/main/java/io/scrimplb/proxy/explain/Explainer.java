@@ -1,6 +1,5 @@
 package io.scrimplb.proxy.explain;
 
-import io.netty.util.NetUtil;
 import io.scrimplb.proxy.exchange.RequestPreview;
 import io.scrimplb.proxy.explain.Explanation.Fate;
 import io.scrimplb.proxy.http.LocalReply;
@@ -128,8 +127,7 @@ public final class Explainer {
             relay(undecrypted, hello.serverName(), request, steps);
             return false;
         }
-        ServerCertificate certificate =
-                snapshot.certificates().find(hello, NetUtil.createInetAddressFromIpAddressString(request.host()));
+        ServerCertificate certificate = snapshot.certificates().findForBrowser(request.host());
         if (certificate == null) {
             steps.end(Fate.Kind.NO_HANDSHAKE, "the load balancer has no certificate, so the TLS handshake fails");
             steps.advise(List.of("Configure a certificate, or let the load balancer obtain one through ACME."));

@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.tls;
 
+import io.netty.util.NetUtil;
 import java.net.InetAddress;
 import java.util.HashMap;
 import java.util.List;
@@ -140,6 +141,11 @@ public final class CertificateTable {
         }
         ServerCertificate found = byDefault.suiting(hello);
         return found == null ? first : found;
+    }
+
+    /** Returns the certificate that a browser gets for a host name or IP address, or null if the table is empty. */
+    public @Nullable ServerCertificate findForBrowser(String host) {
+        return find(ClientHello.ofBrowser(host), NetUtil.createInetAddressFromIpAddressString(host));
     }
 
     /** Returns the TLS-ALPN challenge certificate for a host, or null if there is none. */
