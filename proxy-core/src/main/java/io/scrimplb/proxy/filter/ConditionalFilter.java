@@ -144,6 +144,9 @@ final class ConditionalFilter implements RequestFilter {
     @Override
     public @Nullable LocalReply apply(FilteredRequest request) {
         RequestFilter action = judge(ParsedRequest.of(request)).action;
+        if (action == null && filter instanceof HeadersFilter headers) {
+            headers.removeForgedUser(ParsedRequest.of(request).requestEdits());
+        }
         return action == null ? null : action.apply(request);
     }
 

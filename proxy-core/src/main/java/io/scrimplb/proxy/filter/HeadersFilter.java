@@ -27,6 +27,13 @@ final class HeadersFilter implements RequestFilter {
      */
     private static final int MAX_EXPANDED_BYTES = 16 * 1024;
 
+    /** The headers that a 206 or 304 response must have in common with the 200 response (RFC 9110, 15.3.7 and 15.4.5). */
+    private static final List<String> CACHE_HEADERS =
+            List.of("cache-control", "content-location", "etag", "expires", "vary");
+
+    /** The headers in which clients send credentials, which applications verify themselves. */
+    private static final List<String> CREDENTIALS = List.of("authorization", "cookie");
+
     private final List<Change> request;
     private final List<Change> response;
     private final boolean hasPlaceholders;
@@ -44,6 +51,11 @@ final class HeadersFilter implements RequestFilter {
             @Nullable ValueTemplate template,
             BitSet statuses) {
         Change {
+            if (statuses.get(200) && CACHE_HEADERS.contains(edit.name())) {
+                statuses = (BitSet) statuses.clone();
+                statuses.set(206);
+                statuses.set(304);
+            }
             edit = limit(edit, statuses);
         }
 
@@ -54,6 +66,11 @@ final class HeadersFilter implements RequestFilter {
 
         boolean needsUser() {
             return template != null && template.needsUser();
+        }
+
+        /** Returns whether an application would take this request header as proof of who the user is. */
+        boolean namesUser() {
+            return needsUser() && !CREDENTIALS.contains(edit.name());
         }
 
         /** Returns the edit for a request, or null if it is too long to be added to {@code to}. */
@@ -74,10 +91,20 @@ final class HeadersFilter implements RequestFilter {
             statuses.set(range.from(), range.to() + 1);
         }
         request = compile(spec.request(), new BitSet());
+        for (Change change : request) {
+            if (change.namesUser() && !removes(change.name)) {
+                throw new IllegalArgumentException("a client could forge the user in " + change.name
+                        + ", because 'add' keeps the client's value; use 'set' instead");
+            }
+        }
         response = compile(spec.response(), statuses);
         needsUser = Stream.concat(request.stream(), response.stream()).anyMatch(Change::needsUser);
         hasPlaceholders =
                 Stream.concat(request.stream(), response.stream()).anyMatch(change -> change.template != null);
+    }
+
+    private boolean removes(String requestHeader) {
+        return request.stream().anyMatch(change -> change.replaces && change.name.equalsIgnoreCase(requestHeader));
     }
 
     private static List<Change> compile(HeaderEditSpec spec, BitSet statuses) {
@@ -131,6 +158,18 @@ final class HeadersFilter implements RequestFilter {
         put(response, answered.head(), answered.client(), answered.responseEdits());
         if (needsUser) {
             answered.afterFilters(this::insertUser);
+        }
+    }
+
+    /**
+     * Removes the client's values of the headers that name the user. Called when a condition skips this filter, because
+     * the application trusts those headers on every path.
+     */
+    void removeForgedUser(HeaderEdits requestEdits) {
+        for (int i = 0; needsUser && i < request.size(); i++) {
+            if (request.get(i).namesUser()) {
+                requestEdits.putFirst(HeaderEdit.remove(request.get(i).name));
+            }
         }
     }
 

@@ -47,6 +47,13 @@ public final class HeaderEdits {
         }
     }
 
+    /** Inserts an edit before all others, so that it overrides none of them. */
+    public void putFirst(HeaderEdit edit) {
+        append(edit, false);
+        System.arraycopy(edits, 0, edits, 1, count - 1);
+        edits[0] = edit;
+    }
+
     /** Replaces an edit without changing the order. Does nothing if a later edit has overridden {@code placeholder}. */
     public void replace(HeaderEdit placeholder, HeaderEdit edit) {
         for (int i = 0; i < count; i++) {

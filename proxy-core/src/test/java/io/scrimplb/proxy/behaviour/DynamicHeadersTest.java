@@ -113,6 +113,17 @@ class DynamicHeadersTest {
         assertThat(get("/", "X-Status: 404").all("A")).containsExactly("always");
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {206, 304})
+    void partialAndRevalidatedResponsesAreCachedLikeTheCompleteOne(int status) throws IOException {
+        start(onStatus(200, 200, "Cache-Control", "private"), onStatus(200, 200, "A", "complete"));
+
+        MessageHead head = get("/", "X-Status: " + status, "X-Send: Cache-Control: public");
+
+        assertThat(head.all("Cache-Control")).containsExactly("private");
+        assertThat(head.all("A")).isEmpty();
+    }
+
     @Test
     void otherStatusesKeepTheApplicationsHeader() throws IOException {
         start(onStatus(200, 299, "Cache-Control", "immutable"));

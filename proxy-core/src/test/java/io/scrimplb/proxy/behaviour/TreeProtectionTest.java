@@ -62,6 +62,7 @@ class TreeProtectionTest {
     private final List<ProxyEngine> children = new ArrayList<>();
     private final List<String> contexts = new CopyOnWriteArrayList<>();
     private boolean runsScripts;
+    private String[] responseHeaders = {};
 
     @Test
     void theApplicationGetsNeitherTheQuestionNorAProtectedRequest() throws IOException {
@@ -256,6 +257,20 @@ class TreeProtectionTest {
         assertThat(contexts).isEmpty();
     }
 
+    @ParameterizedTest
+    @CsvSource({"http, a.test", "https, a.test", "https, inside.test"})
+    void aRedirectFromBehindAChildKeepsTheClientsScheme(String scheme, String host) throws IOException {
+        responseHeaders = new String[] {"Location: http://" + host + "/b"};
+        EndpointSpec child = child("a", ASK, new RewriteSpec(List.of("/app"), false, "/", host));
+        parent.start(spec(List.of(), child).trusted("127.0.0.1"));
+
+        assertThat(parent.client()
+                        .get("a.test", "/app/a", "X-Forwarded-Proto: " + scheme)
+                        .head()
+                        .all("Location"))
+                .containsExactly(scheme + "://a.test/app/b");
+    }
+
     @Test
     void anApplicationWithoutScriptsGetsNoScriptContext() throws IOException {
         start(List.of(), child("a", ASK));
@@ -300,7 +315,7 @@ class TreeProtectionTest {
                 received.add(name + " " + exchange.target());
                 contexts.addAll(exchange.head().all(ScriptContext.HEADER));
             }
-            exchange.send(200, name);
+            exchange.send(200, name, responseHeaders);
         }));
     }
 

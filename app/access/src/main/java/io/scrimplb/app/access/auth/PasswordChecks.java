@@ -59,6 +59,12 @@ public final class PasswordChecks implements AutoCloseable {
     private static final long MAX_CHARGE_NANOS = MAX_WAIT_NANOS / SHARE;
 
     /**
+     * The least time that a wrong password for an {@code $apr1$} hash counts against the CPU budget. These hashes are so
+     * cheap that the budget would otherwise allow hundreds of times more guesses than it does with bcrypt.
+     */
+    private static final long MIN_APR1_CHARGE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+
+    /**
      * Maximum number of verified passwords cached for the operator's applications. Each tenant has its own, smaller
      * cache. An entry takes about 70 bytes.
      */
@@ -269,6 +275,9 @@ public final class PasswordChecks implements AutoCloseable {
         } finally {
             long took = nanoTime.getAsLong() - start;
             long charged = Math.min(took, MAX_CHARGE_NANOS);
+            if (!right && guess.hash().startsWith(PasswordHashes.APR1_PREFIX)) {
+                charged = Math.max(charged, MIN_APR1_CHARGE_NANOS);
+            }
             creditNanos -= charged;
             worker.after(Duration.ofNanos(-creditNanos * SHARE - took), this::hashNext);
             finish(attempt, right, charged);

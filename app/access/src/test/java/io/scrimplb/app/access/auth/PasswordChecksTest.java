@@ -33,11 +33,13 @@ final class PasswordChecksTest {
     /** Time that hashes have taken. The worker's own clock stands still meanwhile. */
     private long busyNanos;
 
+    private String hashPrefix = "";
+
     private final PasswordChecks checks = new PasswordChecks(
             new AuthContext(name -> worker, List::of, new Metrics(), failed::add, () -> {}),
             this::now,
             (password, hash) -> {
-                busyNanos += TimeUnit.MILLISECONDS.toNanos(Long.parseLong(hash));
+                busyNanos += TimeUnit.MILLISECONDS.toNanos(Long.parseLong(hash.substring(this.hashPrefix.length())));
                 hashed.add(new String(password, StandardCharsets.UTF_8));
                 return hashed.get(hashed.size() - 1).equals("right");
             });
@@ -58,7 +60,7 @@ final class PasswordChecksTest {
                         rule,
                         address,
                         credentials,
-                        "" + millis,
+                        hashPrefix + millis,
                         userExists,
                         checks.fingerprint(address, new byte[0], credentials.password())),
                 verdict::add);
@@ -134,6 +136,15 @@ final class PasswordChecksTest {
         List<Verdict> user = guess(1000, "right");
         flood("", clients, 100, Duration.ofSeconds(1));
         assertThat(user).containsExactly(Verdict.RIGHT);
+    }
+
+    @Test
+    void aCheapApr1HashDoesNotAllowFasterGuessing() {
+        hashPrefix = PasswordHashes.APR1_PREFIX;
+
+        flood("", 500, 1, Duration.ofSeconds(10));
+
+        assertThat(hashed).hasSizeBetween(50, 75);
     }
 
     @Test

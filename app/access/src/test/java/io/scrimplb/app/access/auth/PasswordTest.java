@@ -143,6 +143,22 @@ final class PasswordTest {
     }
 
     @Test
+    void theUserCannotBeForgedWhereAConditionSkipsTheHeader() throws IOException {
+        site.operator("app", "a.test/", """
+                'filters': [
+                  {'headers': {'request': {'add': {'X-Role': 'guest'}}}},
+                  {'unless': {'paths': '/api'},
+                   'headers': {'request': {'set': {'X-Name': '{user}', 'X-Role': '{user}', 'Authorization': '{user}'}}}}]
+                """);
+
+        site.get("a.test/api", "X-Name: forged", "X_Name: forged", "X-Role: forged", "Authorization: Bearer own");
+
+        assertThat(site.last().all()).doesNotContain("forged");
+        assertThat(site.last().values("X-Role")).containsExactly("guest");
+        assertThat(site.last().values("Authorization")).containsExactly("Bearer own");
+    }
+
+    @Test
     void aPasswordIsHashedOnceUntilItsHashChanges() throws IOException {
         site.operator("app", "a.test/", PROTECTED).operator("other", "b.test/", PROTECTED);
 

@@ -8,8 +8,8 @@ import java.util.Arrays;
 import org.apache.commons.codec.digest.Md5Crypt;
 
 /**
- * Creates bcrypt hashes, and verifies both bcrypt hashes and the MD5-based hashes that htpasswd creates by default. All
- * operations are slow. Stateless.
+ * Creates bcrypt hashes, and verifies both bcrypt hashes and the MD5-based hashes that htpasswd creates by default.
+ * All operations are too slow for an event loop. Stateless.
  */
 public final class PasswordHashes {
 
@@ -22,7 +22,7 @@ public final class PasswordHashes {
      */
     public static final int MAX_CHECKED_BYTES = 256;
 
-    static final String APR1_PREFIX = "$apr1$";
+    public static final String APR1_PREFIX = "$apr1$";
 
     /** Hashing at this cost takes about 0.1 s on a small machine. */
     private static final int COST = 10;

@@ -40,6 +40,11 @@ final class ForeignSyntaxTest {
                 .hasMessageContaining(advice);
     }
 
+    @Test
+    void theUserCannotBeAddedToTheClientsOwnValue() {
+        assertRefusedEverywhere(header("{user}").replace("set", "add"), "use 'set' instead");
+    }
+
     @ParameterizedTest
     @ValueSource(
             strings = {

@@ -110,6 +110,7 @@ class OidcLoginTest {
                    {APP 'wiki.test', 'name': 'wiki', 'filters': [{'unless': [{'paths': '/api'}], 'auth': {'login': 'sso', 'emails': ['@example.com', 'kim@other.org']}}]},
                    {APP 'wiki.test', 'name': 'other', 'paths': '/second', 'filters': [{'auth': {'login': 'second'}}]},
                    {APP 'sister.test', 'name': 'sister', 'filters': [{'auth': {'login': 'sso'}}]},
+                   {APP 'named.test', 'name': 'named', 'filters': [{'headers': {'request': {'set': {'X-Name': '{user}'}}}}, {'auth': {'login': 'sso'}}]},
                    {APP 'open.test', 'name': 'open', 'filters': [{'headers': {'response': {'add': {'Set-Cookie': 'scrimp_login.sso=x'}}}}]},
                    {APP 'groups.test', 'name': 'a', 'paths': '/a', 'filters': [{'auth': {'login': 'sso', 'groups': 'team-998'}}]},
                    {APP 'groups.test', 'name': 'b', 'paths': '/b', 'filters': [{'auth': {'login': 'sso', 'groups': 'team-999'}}]},
@@ -179,6 +180,15 @@ class OidcLoginTest {
                 .openStream()) {
             return new String(in.readAllBytes(), StandardCharsets.UTF_8);
         }
+    }
+
+    @Test
+    void theUserPlaceholderHasTheSameNameAsRemoteUser() throws IOException {
+        logIn("https://named.test/");
+
+        assertThat(browser.send("GET", "https://named.test/", "X-Name: forged").body())
+                .containsPattern("Remote-user=(\\[[^]]+]).*X-name=\\1")
+                .doesNotContain("forged");
     }
 
     @Test
