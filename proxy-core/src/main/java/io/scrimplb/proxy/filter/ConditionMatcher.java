@@ -73,7 +73,9 @@ final class ConditionMatcher {
                 .map(RequestPath::bare)
                 .toList());
         exactPaths = List.copyOf(condition.exactPaths().stream()
-                .map(ConditionMatcher::checkedPath)
+                .map(path -> PathPrefix.endsInWildcard(path)
+                        ? checkedPath(path.substring(0, path.length() - 1)) + "*"
+                        : checkedPath(path))
                 .toList());
         suffixes = List.copyOf(
                 condition.suffixes().stream().map(RequestPath::bytesOf).toList());
@@ -325,7 +327,10 @@ final class ConditionMatcher {
 
     private boolean fitsExactly(String path) {
         for (String exact : exactPaths) {
-            if (isSame(path, exact) || (lenient && leadsTo(path, exact))) {
+            boolean fits = exact.endsWith("*")
+                    ? path.regionMatches(lenient, 0, exact, 0, exact.length() - 1)
+                    : isSame(path, exact) || (lenient && leadsTo(path, exact));
+            if (fits) {
                 return true;
             }
         }

@@ -11,7 +11,7 @@ import java.util.TreeMap;
  *
  * @param domains host patterns, as in a {@link RouteSpec}
  * @param paths path prefixes, as in a {@link RouteSpec}
- * @param exactPaths complete paths, in the same format
+ * @param exactPaths complete paths, in the same format. They may {@linkplain PathPrefix#endsInWildcard end in a wildcard}
  * @param suffixes suffixes such as {@code .php}. A "when" condition tests every path segment, and an "unless" condition
  *     only the last
  * @param methods upper-case methods. GET also matches HEAD

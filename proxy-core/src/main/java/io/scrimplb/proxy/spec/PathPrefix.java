@@ -51,6 +51,14 @@ public final class PathPrefix {
         return PATTERN.matcher(path).find() || MODIFIER.matcher(path).find();
     }
 
+    /**
+     * Returns whether a path ends in a wildcard that continues its last segment, as {@code /admin*} does. Only the exact
+     * paths of a {@link Condition} may have one.
+     */
+    public static boolean endsInWildcard(String path) {
+        return path.endsWith("*") && !path.endsWith("/*") && !path.endsWith(".*");
+    }
+
     /** Returns the literal prefix of a pattern, such as {@code /admin} for {@code ^/admin/.+}. */
     public static String beforePattern(String path) {
         String prefix = PATTERN.split(MODIFIER.matcher(path).replaceFirst(""), 2)[0].replaceFirst("/+$", "");

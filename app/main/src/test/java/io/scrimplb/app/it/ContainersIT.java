@@ -162,7 +162,7 @@ class ContainersIT {
                         .put("labels", "traefik"),
                 Optional.of(state()));
 
-        assertThat(state().resolve("cluster/traefik-labels.txt")).isEmptyFile();
+        assertThat(state().resolve("cluster/traefik-labels.txt")).doesNotExist();
         Scrimp asked = rig.scrimp("confirm")
                 .environment("STATE_DIRECTORY", state().toString())
                 .run();
@@ -181,6 +181,51 @@ class ContainersIT {
         Waiting.until(
                 "the new list applies",
                 () -> HttpClientConnection.get(listenPort, "a.test", "/").status() == 403);
+    }
+
+    @Test
+    @Tag(Part.SCENARIOS)
+    void anOpenTraefikRouterNeverServesTheRequestsOfAProtectedOne() throws Exception {
+        ScriptedEngine engine = rig.closing(new ScriptedEngine(directory));
+        engine.listen();
+        endpoint("127.0.0.2");
+        // This older container takes the name of the application for /private/.
+        engine.run(container(
+                        "site-private",
+                        "127.0.0.2",
+                        port,
+                        "scrimp.domains=other.test",
+                        "scrimp.listen-port=" + listenPort)
+                .put("Created", "2001-01-01T00:00:00Z"));
+        engine.run(container(
+                "site",
+                "127.0.0.2",
+                port,
+                "traefik.http.routers.open.rule=Host(`site.test`)",
+                "traefik.http.routers.admin.rule=Host(`site.test`) && PathPrefix(`/admin`)",
+                "traefik.http.routers.admin.middlewares=login",
+                "traefik.http.routers.private.rule=Host(`site.test`) && PathPrefix(`/private/`)",
+                "traefik.http.routers.private.middlewares=lan",
+                "traefik.http.middlewares.login.basicauth.users=anna:$apr1$aQtSzx/x$lCXTKGbGLrLnNI3tm1qaA/",
+                "traefik.http.middlewares.login.basicauth.headerField=X-User",
+                "traefik.http.middlewares.lan.ipallowlist.sourcerange=10.0.0.0/8",
+                "scrimp.listen-port=" + listenPort));
+        backend(
+                config -> config.putObject("docker")
+                        .put("socket", "unix:" + engine.socket())
+                        .put("labels", "traefik")
+                        .put("traefik-confirmed", true),
+                Optional.of(state()));
+
+        awaitAnswers("site.test", "/admi", "127.0.0.2");
+        for (String path : List.of("/admin", "/admin.php", "/administrator/a", "/%61dmin.php", "/a/../admin.php")) {
+            assertThat(HttpClientConnection.get(listenPort, "site.test", path).status())
+                    .as(path)
+                    .isIn(400, 401);
+        }
+        assertThat(HttpClientConnection.get(listenPort, "site.test", "/private/a")
+                        .status())
+                .isEqualTo(403);
     }
 
     @Test

@@ -10,7 +10,6 @@ import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.metrics.Metrics;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.core.process.state.SavedStates;
-import io.scrimplb.app.core.process.state.StateDirectory;
 import io.scrimplb.app.routing.condition.DrainControl;
 import io.scrimplb.app.routing.local.DirectoryServers;
 import io.scrimplb.app.routing.local.LoadBalancerAddresses;
@@ -20,7 +19,6 @@ import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.MembershipEvents;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.TunnelMode;
-import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -71,13 +69,9 @@ public final class HostedApplications {
         this.audience = audience;
 
         Optional<DockerConfig> docker = loaded.onlyOrchestrator() ? Optional.empty() : DockerConfig.of(config, role);
-        boolean readsTraefik = docker.isPresent() && docker.get().readsTraefik();
-        if (files.isPresent() && !readsTraefik) {
-            markTraefikUnused(new StateDirectory(files.get().path("")));
-        }
         if (docker.isPresent()) {
-            var confirmation = files.isPresent() && readsTraefik
-                    ? new TraefikConfirmation(files.get().path(""), role)
+            var confirmation = files.isPresent() && docker.get().readsTraefik()
+                    ? new TraefikConfirmation(files.get().path(""))
                     : new TraefikConfirmation();
             this.containers = Optional.of(
                     new ContainerWatcher(docker.get(), System.getenv(), tunnel != TunnelMode.OFF, confirmation));
@@ -132,18 +126,6 @@ public final class HostedApplications {
         offered.onDefinitions(deploys::definitionsChanged);
         announcer.onAnnounced(
                 () -> tunnels.offers(!announcer.announcement().applications().isEmpty()));
-    }
-
-    /** Ensures that turning on Traefik's labels later is not mistaken for an upgrade; see {@link TraefikConfirmation}. */
-    private static void markTraefikUnused(StateDirectory state) {
-        try {
-            if (state.read(TraefikConfirmation.FILE).isEmpty()) {
-                state.write(TraefikConfirmation.FILE, "");
-            }
-        } catch (IOException e) {
-            // SavedStates reports an unusable state directory when it opens.
-            return;
-        }
     }
 
     /** Updates the applications from a reloaded configuration. */

@@ -57,7 +57,9 @@ public record ConfirmCommand(CommandContext context) {
         waiting.routes().forEach(route -> context.out().println("  " + route));
         context.out().print("""
                 Traefik's own configuration is not read, so any protection on its entry points is lost.
-                A path covers whole segments only: /admin covers /admin/users, but not /admin.php.
+                Containers without traefik.enable=true are included, even if Traefik ignored them.
+                A container at /admin does not get /admin.php; the container at / gets it.
+                After basicauth, applications get no Authorization header. Redirects to HTTPS are permanent.
                 To keep a container private, first give it the label scrimp.enable=false.
                 """);
         context.out().flush();

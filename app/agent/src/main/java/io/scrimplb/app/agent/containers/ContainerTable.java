@@ -317,7 +317,7 @@ final class ContainerTable {
         entry.shared = config.readsTraefik() ? middlewares.usedBy(entry.container) : Map.of();
         ContainerLabels labels = InheritedLabels.read(entry.container, entry.image, config, entry.shared);
         boolean allowed =
-                labels.kind() == Translation.Kind.OTHER || config.traefikConfirmed() || confirmation.allows(labels);
+                labels.kind() == Translation.Kind.OTHER || config.traefikConfirmed() || confirmation.isGiven();
         entry.unconfirmed = allowed
                 ? List.of()
                 : labels.applications().stream().map(Labelled::exposure).toList();

@@ -82,6 +82,11 @@ final class TraefikLabels {
             return middlewares.protection().containsAll(other.middlewares.protection());
         }
 
+        /** Returns whether Traefik may prefer this router for a request that {@code other} matches too. */
+        boolean mayWinOver(Router other) {
+            return priority() >= other.priority() || (usesTls(keys) && !usesTls(other.keys));
+        }
+
         /** Returns whether this is the HTTP router of a pair, and {@code other} can safely serve in its place. */
         boolean yieldsTo(Router other) {
             return !usesTls(keys)
@@ -102,9 +107,6 @@ final class TraefikLabels {
     private final Map<String, Map<String, Map<String, String>>> parts = new HashMap<>();
 
     private final List<String> refusals = new ArrayList<>();
-
-    /** Whether the labels need more than {@link Translation.Kind#BASIC_TRAEFIK}. */
-    private boolean extended;
 
     TraefikLabels(Container container) {
         this.container = container;
@@ -164,13 +166,16 @@ final class TraefikLabels {
         }
         List<Router> routers = new ArrayList<>();
         all("routers").forEach((name, keys) -> {
-            extended |= !keys.containsKey("rule") || !PUBLIC_ENTRY_POINTS.containsAll(entryPoints(keys));
             defaultRule.ifPresent(rule -> keys.putIfAbsent("rule", rule));
             if (!isPrivate(keys, config)) {
                 keys.forEach((key, value) -> check(name, key, value, config));
                 router(name, keys, shared).ifPresent(routers::add);
             }
         });
+        if (all("routers").values().stream().anyMatch(keys -> isPrivate(keys, config))) {
+            // The redirect may lead to the private router, so it must not become a route to the container.
+            routers.removeIf(router -> router.middlewares().redirects() && !usesTls(router.keys()));
+        }
         List<Router> all = List.copyOf(routers);
         routers.removeIf(
                 router -> all.stream().anyMatch(other -> router.yieldsTo(other) || redirectsTo(router, other)));
@@ -178,8 +183,12 @@ final class TraefikLabels {
         if (routers.isEmpty() && refusals.isEmpty()) {
             refusals.add("its routers only redirect to https, or use no entry point that docker.entrypoints lists");
         }
-        return new Translation(
-                applications(routers), refusals, extended ? Translation.Kind.TRAEFIK : Translation.Kind.BASIC_TRAEFIK);
+        if (!usedMiddlewares().isEmpty()) {
+            refusals.replaceAll(refusal -> refusal.contains(Translation.replacement("domains"))
+                    ? refusal + " (scrimp.domains turns off the container's middlewares, so replace them too)"
+                    : refusal);
+        }
+        return new Translation(applications(routers), refusals, Translation.Kind.TRAEFIK);
     }
 
     /** Merges routers that differ only in their domains into one application. */
@@ -199,7 +208,7 @@ final class TraefikLabels {
                     application.put("domains", "[]");
                 }
                 int number = FIRST_FILTER;
-                for (Map<String, String> filter : router.middlewares().filters()) {
+                for (Map<String, String> filter : filters(router, routers)) {
                     String prefix = "filters." + number++ + ".";
                     filter.forEach((key, value) -> application.put(prefix + key, value));
                 }
@@ -215,6 +224,34 @@ final class TraefikLabels {
             applications.put(names.getOrDefault(application, ""), whole);
         });
         return applications;
+    }
+
+    /**
+     * Returns a router's filters, including the protection of other routers whose requests it may receive. Traefik's
+     * prefix {@code /admin} matches {@code /admin.php}, which our route does not. The protected application can also
+     * lose its route, for example because another container has its name.
+     */
+    private static List<Map<String, String>> filters(Router router, List<Router> routers) {
+        List<Map<String, String>> filters = new ArrayList<>(router.middlewares().protection());
+        for (Router other : routers) {
+            if (router.hasProtectionOf(other) || !other.mayWinOver(router)) {
+                continue;
+            }
+            List<Map<String, String>> missing =
+                    new ArrayList<>(other.middlewares().protection());
+            missing.removeAll(router.middlewares().protection());
+            missing.addAll(other.middlewares().requestHeaders());
+            for (Map<String, String> condition : other.rule().conditionsWithin(router.rule())) {
+                for (Map<String, String> filter : missing) {
+                    Map<String, String> conditional = new HashMap<>(filter);
+                    conditional.putAll(condition);
+                    filters.add(conditional);
+                }
+            }
+        }
+        List<Map<String, String>> own = router.middlewares().filters();
+        filters.addAll(own.subList(router.middlewares().protection().size(), own.size()));
+        return filters;
     }
 
     /**
@@ -243,7 +280,6 @@ final class TraefikLabels {
                                 + "; rename or remove one definition"));
             }
         }
-        extended |= !middlewares.filters().isEmpty();
         if (middlewares.redirects() && !usesTls(keys) && keys.containsKey("entrypoints")) {
             return Optional.empty();
         }
@@ -262,7 +298,6 @@ final class TraefikLabels {
     private List<Definition> definitions(String middleware, List<Definition> shared) {
         Map<String, String> own = keys("middlewares", middleware);
         if (own.isEmpty()) {
-            extended = true;
             return shared;
         }
         return Stream.concat(
@@ -290,7 +325,7 @@ final class TraefikLabels {
                 && !router.middlewares().filters().equals(other.middlewares().filters());
         boolean bypasses = !router.hasProtectionOf(other)
                 && router.rule().takesRequestsFrom(other.rule())
-                && (other.priority() >= router.priority() || (usesTls(other.keys()) && !usesTls(router.keys())));
+                && other.mayWinOver(router);
         if (ambiguous || bypasses) {
             refusals.add("the routers "
                     + QuotedText.printable(
@@ -301,7 +336,8 @@ final class TraefikLabels {
     }
 
     private static boolean usesTls(Map<String, String> router) {
-        return router.keySet().stream().anyMatch(key -> key.startsWith("tls"))
+        return !router.getOrDefault("tls", "false").matches("(?i)false|f|0")
+                || router.keySet().stream().anyMatch(key -> key.startsWith("tls."))
                 || !Collections.disjoint(TLS_ENTRY_POINTS, entryPoints(router));
     }
 

@@ -171,6 +171,15 @@ final class TraefikMiddlewares {
         return protection;
     }
 
+    /** Returns the filter, if any, that changes request headers. The application may trust these headers. */
+    List<Map<String, String>> requestHeaders() {
+        Map<String, String> labels = new HashMap<>();
+        headers.filters().forEach(labels::putAll);
+        labels.keySet().removeIf(label -> !label.startsWith("headers.request."));
+        return labels.isEmpty() ? List.of() : List.of(labels);
+    }
+
+    /** Returns all filters, beginning with the {@link #protection}. */
     List<Map<String, String>> filters() {
         List<Map<String, String>> filters = new ArrayList<>(protection);
         filters.addAll(rewrites);

@@ -1,8 +1,12 @@
 package io.scrimplb.app.agent.containers;
 
+import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -60,6 +64,26 @@ record TraefikRule(Set<String> domains, Set<String> paths) {
         return other.domains.isEmpty() && !domains.isEmpty()
                 ? hasPathBelow(other) || other.hasPathBelow(this)
                 : sharesDomainWith(other) && hasPathBelow(other);
+    }
+
+    /** Returns the labels of filter conditions that select this rule's requests on the routes of {@code outer}. */
+    List<Map<String, String>> conditionsWithin(TraefikRule outer) {
+        Set<String> hosts = new TreeSet<>(domains);
+        if (!outer.domains.isEmpty() && hosts.retainAll(outer.domains) && hosts.isEmpty()) {
+            return List.of();
+        }
+        List<Map<String, String>> conditions = new ArrayList<>();
+        for (String path : paths) {
+            if (outer.paths.stream().anyMatch(prefix -> (path + "/").startsWith(prefix.replaceFirst("/?$", "/")))) {
+                Map<String, String> condition = new HashMap<>(
+                        path.endsWith("/") ? Map.of("when.paths", path) : Map.of("when.exact-paths", path + "*"));
+                if (!hosts.isEmpty()) {
+                    condition.put("when.domains", String.join(",", hosts));
+                }
+                conditions.add(condition);
+            }
+        }
+        return conditions;
     }
 
     private boolean hasPathBelow(TraefikRule other) {

@@ -15,8 +15,6 @@ import java.util.Map;
 record Translation(Map<String, Map<String, String>> applications, List<String> refusals, Kind kind) {
     /** Determines whether the container needs a {@link TraefikConfirmation}. */
     enum Kind {
-        /** Traefik's labels, as far as earlier versions served them without confirmation. */
-        BASIC_TRAEFIK,
         TRAEFIK,
         OTHER
     }

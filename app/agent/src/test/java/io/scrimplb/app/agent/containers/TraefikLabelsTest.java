@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.scrimplb.app.agent.config.DockerConfig;
 import io.scrimplb.app.agent.containers.engine.Container;
 import io.scrimplb.app.agent.containers.engine.Image;
-import io.scrimplb.membership.Role;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -170,11 +169,11 @@ final class TraefikLabelsTest {
                 .containsExactly("my-blog.test");
     }
 
-    private List<String> servedAfterStart(Role role) {
-        table = table(new TraefikConfirmation(state, role));
+    private List<String> servedAfterStart() {
+        table = table(new TraefikConfirmation(state));
         run("a", RULE);
         run("b", "R.b.rule=Host(`b.test`)");
-        run("refused-earlier", USER + "M.m.compress=true");
+        run("compressed", USER + "M.m.compress=true");
         return table.unreached().stream()
                 .map(port -> port.container().name())
                 .sorted()
@@ -183,24 +182,37 @@ final class TraefikLabelsTest {
 
     @Test
     void onlyTheConfirmationPublishesContainersAndARestartDoesNot() throws IOException {
-        var confirmation = new TraefikConfirmation(state, Role.BACKEND);
+        var confirmation = new TraefikConfirmation(state);
         Files.createFile(state.resolve("lock"));
-        assertThat(servedAfterStart(Role.BACKEND)).isEmpty();
+        assertThat(servedAfterStart()).isEmpty();
         confirmation.confirm();
-        assertThat(servedAfterStart(Role.BACKEND)).hasSize(3);
+        assertThat(servedAfterStart()).hasSize(3);
     }
 
     @Test
-    void anUpgradedBackendServesWhatTheEarlierVersionUnderstood() throws IOException {
+    void theStateOfAnEarlierVersionIsNoConfirmation() throws IOException {
         Files.createFile(state.resolve("lock"));
-        assertThat(servedAfterStart(Role.BACKEND)).containsExactly("a", "b");
+        Files.writeString(state.resolve("claims.tsv"), "a\tRANK\t1\t0\t80\tHTTP\tHOLDER\ta.test\t/\n");
+        assertThat(servedAfterStart()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"R.b.priority=1", "R.b.tls=false R.b.entrypoints=web"})
+    void aRedirectDoesNotPublishAPrivateRouter(String labels) {
+        table = table(new TraefikConfirmation(), "web");
+        run(
+                "web",
+                RULE + "R.a.entrypoints=lan R.a.tls=true M.r.redirectscheme.scheme=https "
+                        + "R.b.rule=Host(`a.test`) R.b.middlewares=r " + labels);
+        assertThat(table.unconfirmedRoutes()).isEmpty();
     }
 
     @Test
-    void anUpgradedLoadBalancerServesOnlyItsEarlierHosts() throws IOException {
-        Path claims = Files.writeString(state.resolve("claims.tsv"), "a\tRANK\t1\t0\t80\tHTTP\tHOLDER\ta.test\t/\n");
-        assertThat(servedAfterStart(Role.LOAD_BALANCER)).containsExactly("a");
-        Files.delete(claims);
-        assertThat(servedAfterStart(Role.LOAD_BALANCER)).containsExactly("a");
+    void theAdviceToReplaceARuleMentionsItsMiddlewares() {
+        run("web", USER + LAN + "R.a.rule=HostRegexp(`.+`)");
+        assertThat(table.result(now, true).problems())
+                .singleElement()
+                .asString()
+                .contains("replace them too");
     }
 }

@@ -12,6 +12,7 @@ import io.scrimplb.app.model.schema.ValueType.ScalarType;
 import io.scrimplb.app.model.schema.Values;
 import io.scrimplb.membership.AddressRange;
 import io.scrimplb.proxy.spec.Condition;
+import io.scrimplb.proxy.spec.PathPrefix;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -26,6 +27,12 @@ final class ConditionSchema {
         }
         throw new BadValueException("must be a suffix such as .php, without wildcards, not " + QuotedText.quote(text));
     });
+
+    private static final ScalarType<String> EXACT_PATH = new ScalarType<>(
+            "path",
+            text -> PathPrefix.endsInWildcard(text)
+                    ? ScalarTypes.PATH_PREFIX.parse(text.substring(0, text.length() - 1)) + "*"
+                    : ScalarTypes.PATH_PREFIX.parse(text));
 
     private static final ScalarType<String> METHOD = new ScalarType<>("method", text -> {
         if (text.matches("[A-Za-z_-]{1,32}")) {
@@ -53,7 +60,10 @@ final class ConditionSchema {
             list("domains", NetworkTypes.DOMAIN_OR_ADDRESS, "Host names, such as www.example.com or *.example.com.");
     private static final Key<List<String>> PATHS =
             list("paths", ScalarTypes.PATH_PREFIX, "Path prefixes. /admin covers everything below it.");
-    private static final Key<List<String>> EXACT_PATHS = list("exact-paths", ScalarTypes.PATH_PREFIX, "Whole paths.");
+    private static final Key<List<String>> EXACT_PATHS = list(
+            "exact-paths",
+            EXACT_PATH,
+            "Whole paths. A * after the last name matches any text, so /admin* covers /admin.php and /admin/users.");
     private static final Key<List<String>> SUFFIXES = list(
             "suffixes",
             SUFFIX,

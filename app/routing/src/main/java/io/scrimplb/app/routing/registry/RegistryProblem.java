@@ -236,7 +236,8 @@ public enum RegistryProblem implements ProblemCode {
                     + " Its own application is gone, and had either access restrictions or an"
                     + " unreadable definition.",
             "")),
-    ROUTE_DEFINITION_INVALID(notRouted("The route {route} answers 503, because its definition cannot be used.", "")),
+    ROUTE_DEFINITION_INVALID(notRouted(
+            "The route {route} answers 503, because its definition is invalid or is waiting for confirmation.", "")),
     ROUTE_DOMAIN_UNREADABLE(notRouted(
             "A domain in the definition could not be read, so it is unclear which site the"
                     + " definition should protect. As a precaution, clients get 503 on every site that it"
