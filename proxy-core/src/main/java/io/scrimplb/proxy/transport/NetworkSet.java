@@ -51,6 +51,11 @@ public final class NetworkSet {
         return ipv4.rows + ipv6.rows;
     }
 
+    /** Returns one network in CIDR form. The index must be less than {@link #size}. */
+    public String network(int index) {
+        return index < ipv4.rows ? ipv4.network(index) : ipv6.network(index - ipv4.rows);
+    }
+
     /** Returns the approximate amount of heap that the set occupies. */
     public long memoryBytes() {
         return ipv4.memoryBytes() + ipv6.memoryBytes();
@@ -136,6 +141,12 @@ public final class NetworkSet {
                 page[at + i] = (byte) (address[i] & mask(prefixBits, i));
             }
             page[at + addressBytes] = (byte) prefixBits;
+        }
+
+        String network(int row) {
+            int end = offset(row) + addressBytes;
+            return NetUtil.bytesToIpAddress(Arrays.copyOfRange(page(row), offset(row), end)) + "/"
+                    + (page(row)[end] & 0xff);
         }
 
         boolean contains(byte[] address) {

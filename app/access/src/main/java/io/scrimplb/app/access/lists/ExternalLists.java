@@ -1,6 +1,7 @@
 package io.scrimplb.app.access.lists;
 
 import io.scrimplb.app.access.catalogue.AccessProblem;
+import io.scrimplb.app.core.config.AllowedDirs;
 import io.scrimplb.app.core.config.PathText;
 import io.scrimplb.app.core.config.TimeLimitedReader;
 import io.scrimplb.app.core.process.Worker;
@@ -15,13 +16,10 @@ import io.scrimplb.proxy.spec.UpstreamSpec;
 import io.scrimplb.proxy.transport.NetworkSet;
 import io.scrimplb.seed.address.HostLookup;
 import io.scrimplb.seed.io.IoErrorText;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -67,7 +65,7 @@ public final class ExternalLists implements AutoCloseable {
     private enum Kind {
         FILE("files", 64, 1, Duration.ofSeconds(30)),
         HOST("host names", 256, 8, Duration.ofSeconds(3)),
-        TENANT_HOST("host names for all tenants together", 1024, 8, Duration.ofSeconds(1));
+        TENANT_HOST("host names for all tenants together", 1024, 8, Duration.ZERO);
 
         final String plural;
         final int maxLists;
@@ -101,6 +99,7 @@ public final class ExternalLists implements AutoCloseable {
     private final Executor loaders;
     private final HostLookup lookup;
     private final StateDirectory saved;
+    private final AllowedDirs allowedDirs;
     private final long heapBytes;
     private final LongConsumer changed;
     private final TimeLimitedReader reader = new TimeLimitedReader(Duration.ofMinutes(1), 16);
@@ -113,6 +112,7 @@ public final class ExternalLists implements AutoCloseable {
     /**
      * @param loaders runs each task on a thread of its own
      * @param saved holds the last good contents of each list for the next process
+     * @param allowedDirs other users may write to these directories, so symbolic links must not lead out of them
      * @param heapBytes the heap for all files together; an update briefly needs up to the same amount again
      * @param changed receives the heap in use after each change, and must arrange for another call of {@link #bind}
      */
@@ -121,12 +121,14 @@ public final class ExternalLists implements AutoCloseable {
             Executor loaders,
             HostLookup lookup,
             StateDirectory saved,
+            AllowedDirs allowedDirs,
             long heapBytes,
             LongConsumer changed) {
         this.timer = timer;
         this.loaders = loaders;
         this.lookup = lookup;
         this.saved = saved;
+        this.allowedDirs = allowedDirs;
         this.heapBytes = heapBytes;
         this.changed = changed;
         timer.every(TICK, this::startDueUpdates);
@@ -135,26 +137,33 @@ public final class ExternalLists implements AutoCloseable {
     }
 
     /**
-     * Connects the filters of a spec to their lists. Waits a limited time for new lists, so that the proxy does not refuse
-     * clients merely because a list is still being loaded.
+     * Connects the filters of a spec to their lists. Waits a limited time for the operator's new lists, so that the proxy
+     * does not refuse clients merely because a list is still being loaded. A tenant's lookups are never waited for.
      */
-    public synchronized ProxySpec bind(ProxySpec spec) {
+    public ProxySpec bind(ProxySpec spec) {
         Map<Name, String> users = new LinkedHashMap<>();
         for (UpstreamSpec upstream : spec.upstreams()) {
             upstream.filters()
                     .forEach(filter -> names(filter).forEach(name -> users.putIfAbsent(name, upstream.name())));
         }
-        List.copyOf(lists.keySet()).stream()
-                .filter(name -> !users.containsKey(name))
-                .forEach(this::remove);
-        overLimit.clear();
-        users.forEach(this::addIfAbsent);
-        startDueUpdates();
-        for (Kind kind : Kind.values()) {
-            awaitNewLists(kind);
+        List<WatchedList> removedFiles = removeAllExcept(users.keySet());
+        for (WatchedList added : addMissing(users)) {
+            if (added.name.kind() != Kind.FILE) {
+                // The lookup may be queued behind slow ones. The saved copy has only a few lines.
+                added.restoreIfPending();
+            }
         }
-        return spec.withRouting(
-                spec.routes(), spec.upstreams().stream().map(this::bound).toList());
+        synchronized (this) {
+            startDueUpdates();
+            for (Kind kind : Kind.values()) {
+                awaitNewLists(kind);
+            }
+            // A long-lived connection keeps its filters reachable, and must not keep a large list in memory with them.
+            // The grace period begins only now, because the previous filters were in force during the wait.
+            removedFiles.forEach(list -> timer.after(GRACE, () -> list.networks = null));
+            return spec.withRouting(
+                    spec.routes(), spec.upstreams().stream().map(this::bound).toList());
+        }
     }
 
     private static List<Name> names(FilterSpec filter) {
@@ -180,10 +189,24 @@ public final class ExternalLists implements AutoCloseable {
         return filters.equals(upstream.filters()) ? upstream : upstream.withOnly(filters);
     }
 
-    private void addIfAbsent(Name name, String application) {
-        if (lists.containsKey(name) || overLimit.containsKey(application)) {
-            return;
-        }
+    /** Adds the lists that are new and within the limits, and returns them. */
+    private synchronized List<WatchedList> addMissing(Map<Name, String> users) {
+        List<WatchedList> added = new ArrayList<>();
+        overLimit.clear();
+        users.forEach((name, application) -> {
+            // The operator's lists are shared, so they are needed even if this application has exceeded a limit.
+            boolean skipped = name.kind() == Kind.TENANT_HOST && overLimit.containsKey(application);
+            if (!skipped && !lists.containsKey(name) && checkLimits(name, application)) {
+                var list = new WatchedList(name);
+                lists.put(name, list);
+                added.add(list);
+            }
+        });
+        return added;
+    }
+
+    /** Returns whether there is room for a list, and records a problem if there is not. */
+    private boolean checkLimits(Name name, String application) {
         Kind kind = name.kind();
         String limit;
         if (countOfTenant(lists.keySet(), name) >= MAX_NAMES_PER_TENANT) {
@@ -191,12 +214,12 @@ public final class ExternalLists implements AutoCloseable {
         } else if (countOfKind(lists.keySet(), name) >= kind.maxLists) {
             limit = kind.maxLists + " " + kind.plural;
         } else {
-            lists.put(name, new WatchedList(name));
-            return;
+            return true;
         }
-        overLimit.put(
+        overLimit.putIfAbsent(
                 application,
                 AccessProblem.LIST_LIMIT_REACHED.about(application, QuotedText.printable(name.entry()), limit));
+        return false;
     }
 
     private static long countOfKind(Collection<Name> names, Name like) {
@@ -209,13 +232,16 @@ public final class ExternalLists implements AutoCloseable {
                 .count();
     }
 
-    private void remove(Name name) {
-        WatchedList list = lists.remove(name);
-        if (list != null && name.kind() == Kind.FILE) {
-            // A long-lived connection keeps its filters reachable, and must not keep a large list in memory with them.
-            timer.after(GRACE, () -> list.networks = null);
+    /** Removes the lists that are no longer used, and returns the files among them. */
+    private synchronized List<WatchedList> removeAllExcept(Set<Name> used) {
+        List<WatchedList> files = lists.values().stream()
+                .filter(list -> list.name.kind() == Kind.FILE && !used.contains(list.name))
+                .toList();
+        lists.keySet().retainAll(used);
+        if (!files.isEmpty()) {
             changed.accept(fileBytes());
         }
+        return files;
     }
 
     private void awaitNewLists(Kind kind) {
@@ -286,6 +312,12 @@ public final class ExternalLists implements AutoCloseable {
         changed.accept(fileBytes());
     }
 
+    private synchronized void publishIfAbsent(WatchedList list, NetworkSet networks) {
+        if (list.networks == null) {
+            publish(list, networks);
+        }
+    }
+
     private synchronized long fileBytes() {
         return lists.values().stream()
                 .filter(list -> list.name.kind() == Kind.FILE)
@@ -331,6 +363,7 @@ public final class ExternalLists implements AutoCloseable {
         private ListFile.@Nullable Stamp lastSeen;
         private ListFile.@Nullable Stamp lastRead;
         private long readNanos;
+        private long stableNanos = timer.nanoTime();
 
         WatchedList(Name name) {
             this.name = name;
@@ -368,8 +401,6 @@ public final class ExternalLists implements AutoCloseable {
         }
 
         private void resolve() throws IOException {
-            // A lookup can take longer to fail than bind() waits.
-            restoreIfPending();
             InetAddress[] answer = lookup.resolve(name.entry());
             if (answer.length > MAX_ADDRESSES_PER_NAME) {
                 throw new ListFile.UnusableException("The host has more than " + MAX_ADDRESSES_PER_NAME + " addresses");
@@ -377,21 +408,26 @@ public final class ExternalLists implements AutoCloseable {
             List<String> found =
                     Stream.of(answer).map(InetAddress::getHostAddress).sorted().toList();
             if (!found.equals(addresses)) {
-                publish(this, NetworkSet.parse(found));
+                publishAndSave(NetworkSet.parse(found));
                 addresses = found;
-                save(new ByteArrayInputStream(String.join("\n", found).getBytes(StandardCharsets.UTF_8)));
             }
             problem = null;
         }
 
-        private void pollFile(Path file) throws IOException {
+        private void pollFile(Path named) throws IOException {
             ListFile.Stamp before = lastSeen;
             lastSeen = null;
+            Path file = reader.read(() -> realPath(named));
             ListFile.Stamp stamp = reader.read(() -> ListFile.stamp(file));
             lastSeen = stamp;
+            if (before == null || stamp.equals(before)) {
+                stableNanos = timer.nanoTime();
+            }
             if (!stamp.equals(before)) {
                 lastRead = null;
-                if (!isPending()) {
+                if (timer.nanoTime() - stableNanos >= MINUTE_NANOS) {
+                    throw keepsChanging();
+                } else if (!isPending()) {
                     return;
                 }
             }
@@ -403,22 +439,33 @@ public final class ExternalLists implements AutoCloseable {
             readNanos = timer.nanoTime();
             NetworkSet read = reader.read(() -> ListFile.read(file, heapBytes - fileBytes() + memoryBytes()));
             if (stamp.equals(reader.read(() -> ListFile.stamp(file)))) {
-                publish(this, read);
+                publishAndSave(read);
                 problem = null;
                 LOG.info("loaded the address list {} (networks: {})", this, read.size());
-                try (InputStream content = reader.read(() -> Files.newInputStream(file))) {
-                    save(content);
-                }
-                if (Files.size(file) != stamp.bytes()) {
-                    // The copy may be incomplete. The next update saves a new one.
-                    saved.delete(name.savedAs());
-                }
+            } else if (isPending()) {
+                throw keepsChanging();
             }
         }
 
-        private void save(InputStream content) {
+        private Path realPath(Path named) throws IOException {
+            Path real = named.toRealPath();
+            if (!allowedDirs.forStorage(named).contains(real)) {
+                throw new ListFile.UnusableException("A symbolic link points outside allowed-dirs");
+            }
+            return real;
+        }
+
+        private IOException keepsChanging() {
+            return new ListFile.UnusableException(
+                    "The file keeps changing, and is read only after it has been left alone for "
+                            + 2 * FILE_INTERVAL.toSeconds() + " seconds");
+        }
+
+        /** Saves the networks themselves, because the file may have been replaced with something else by now. */
+        private void publishAndSave(NetworkSet next) {
+            publish(this, next);
             try {
-                saved.write(name.savedAs(), content);
+                saved.write(name.savedAs(), ListFile.contents(next));
             } catch (IOException e) {
                 warn("cannot be saved for the next start: " + IoErrorText.text(e));
             }
@@ -428,7 +475,8 @@ public final class ExternalLists implements AutoCloseable {
         private void restoreIfPending() {
             if (isPending() && networks == null) {
                 try {
-                    publish(this, ListFile.read(saved.path().resolve(name.savedAs()), heapBytes - fileBytes()));
+                    long available = name.kind() == Kind.FILE ? heapBytes - fileBytes() : heapBytes;
+                    publishIfAbsent(this, ListFile.read(saved.path().resolve(name.savedAs()), available));
                 } catch (IOException e) {
                     LOG.debug("the address list {} has no usable copy: {}", this, IoErrorText.text(e));
                 }

@@ -71,6 +71,25 @@ final class ListFile {
         }
     }
 
+    /** Returns a set in the format that {@link #read} accepts. The text is generated while it is being read. */
+    @SuppressWarnings("InputStreamSlowMultibyteRead") // The bytes come from memory.
+    static InputStream contents(NetworkSet networks) {
+        return new InputStream() {
+            private String text = "# The last good contents of an address list.\n";
+            private int position;
+            private int nextNetwork;
+
+            @Override
+            public int read() {
+                if (position == text.length() && nextNetwork < networks.size()) {
+                    text = networks.network(nextNetwork++) + "\n";
+                    position = 0;
+                }
+                return position < text.length() ? text.charAt(position++) : -1;
+            }
+        };
+    }
+
     private NetworkSet parse(InputStream in) throws IOException {
         StringBuilder entry = new StringBuilder();
         byte[] buffer = new byte[8192];
@@ -84,11 +103,11 @@ final class ListFile {
             }
             for (int i = 0; i < count; i++) {
                 char next = (char) (buffer[i] & 0xff);
-                if (next == '\n') {
+                if (next == '\n' || next == '\r') {
                     add(entry.toString());
                     entry.setLength(0);
                     inComment = false;
-                    line++;
+                    line += next == '\n' ? 1 : 0;
                 } else if (next == '#' || next == ';') {
                     inComment = true;
                     hasComment = true;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.scrimplb.app.core.config.AllowedDirs;
 import io.scrimplb.app.core.process.ManualWorker;
 import io.scrimplb.app.core.process.state.StateDirectory;
 import io.scrimplb.proxy.filter.ClientRates;
@@ -21,6 +22,7 @@ import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -51,6 +53,7 @@ class ExternalListsTest {
     private final Semaphore slowServer = new Semaphore(0);
     private final Queue<Thread> updates = new ConcurrentLinkedQueue<>();
     private volatile long reserved;
+    private volatile Runnable onChange = () -> {};
     private ExternalLists lists;
     private ProxySpec bound = ProxySpec.empty();
 
@@ -62,8 +65,12 @@ class ExternalListsTest {
                 this::start,
                 this::resolve,
                 new StateDirectory(directory.resolve("state")),
+                AllowedDirs.unrestricted(List.of(directory)),
                 HEAP_BYTES,
-                bytes -> reserved = bytes);
+                bytes -> {
+                    reserved = bytes;
+                    onChange.run();
+                });
     }
 
     @AfterEach
@@ -204,6 +211,88 @@ class ExternalListsTest {
         assertThat(asked).containsExactlyInAnyOrder("home.test", "slow0.test");
         assertThat(lists.problems().toString()).contains("16 host names for each tenant");
         assertThat(lists.pending()).isEmpty();
+    }
+
+    @Test
+    void aTenantOverItsLimitDoesNotKeepTheOperatorsListFromLoading() throws Exception {
+        var operators = new DenySpec(List.of(write("10.0.0.1")));
+        var tenants = new DenySpec(
+                IntStream.range(0, 20).mapToObj(i -> "name" + i + ".test").toList(), "greedy");
+        lists.bind(ProxySpec.of(List.of(), List.of(), List.of(UpstreamSpec.local("greedy", tenants, operators))));
+
+        assertThat(reserved).isEqualTo(5);
+    }
+
+    @Test
+    void aSavedAddressIsUsedWhileItsLookupIsQueued() throws Exception {
+        dns.put("home.test", "10.0.0.1");
+        bind(new AllowSpec(List.of("home.test"), "tenant"));
+        close();
+        slowServer.drainPermits();
+        open();
+        bind(new AllowSpec(List.of("slow.test", "home.test"), "tenant"));
+
+        assertThat(admitted("10.0.0.1", "10.0.0.2")).containsExactly("10.0.0.1");
+    }
+
+    @Test
+    void theSavedCopyIsTheListThatWasLoaded() throws Exception {
+        var filter = new AllowSpec(List.of(write("10.0.0.0/24\nfd00::1\n::1\n")));
+        onChange = () -> directory.resolve("list").toFile().delete();
+        bind(filter);
+        close();
+        open();
+        bind(filter);
+
+        assertThat(admitted("10.0.0.9", "10.0.1.0", "fd00::1", "fd00::2", "::1"))
+                .containsExactly("10.0.0.9", "fd00::1", "::1");
+    }
+
+    @Test
+    void aFileStaysInForceWhileItsReplacementIsBeingLoaded() throws Exception {
+        bind(new AllowSpec(List.of(write("10.0.0.1"))));
+        ProxySpec previous = bound;
+        Thread control = new Thread(() -> bind(new AllowSpec(List.of("slow.test"))));
+        control.start();
+        await().atMost(Patience.PATIENCE).pollDelay(Duration.ZERO).until(() -> !asked.isEmpty());
+        timer.advance(Duration.ofSeconds(20));
+        slowServer.release();
+        control.join();
+        bound = previous;
+
+        assertThat(admitted("10.0.0.1")).isNotEmpty();
+    }
+
+    @Test
+    void aSymbolicLinkMustStayWithinTheAllowedDirectories(@TempDir Path outside) throws Exception {
+        write("10.0.0.1");
+        Path link = Files.createSymbolicLink(directory.resolve("link"), Path.of("list"));
+        bind(new AllowSpec(List.of("file:" + link)));
+        Files.delete(link);
+        Files.createSymbolicLink(link, Files.writeString(outside.resolve("private"), "10.0.0.2"));
+        poll(2);
+
+        assertThat(admitted("10.0.0.1", "10.0.0.2")).containsExactly("10.0.0.1");
+        assertThat(lists.problems().toString()).contains("outside allowed-dirs");
+    }
+
+    @Test
+    void aFileThatNeverStopsChangingIsReported() throws Exception {
+        bind(new DenySpec(List.of(write("10.0.0.1\n"))));
+        for (int lines = 2; lines < 20; lines++) {
+            write("10.0.0.2\n".repeat(lines));
+            poll(1);
+        }
+        assertThat(lists.problems().toString()).contains("keeps changing");
+        poll(2);
+        assertThat(lists.problems()).isEmpty();
+    }
+
+    @Test
+    void aCarriageReturnEndsAComment() throws Exception {
+        bind(new DenySpec(List.of(write("# blocked\r10.0.0.1\r"))));
+
+        assertThat(admitted("10.0.0.1", "10.0.0.2")).containsExactly("10.0.0.2");
     }
 
     private String write(String text) throws IOException {
