@@ -109,6 +109,9 @@ public final class ExternalLists implements AutoCloseable {
     private final Map<String, Problem> overLimit = new LinkedHashMap<>();
     private boolean closed;
 
+    /** The saved copies that no filter needed at the previous cleanup. Used only by the timer. */
+    private Set<String> previouslyUnused = Set.of();
+
     /**
      * @param loaders runs each task on a thread of its own
      * @param saved holds the last good contents of each list for the next process
@@ -265,6 +268,7 @@ public final class ExternalLists implements AutoCloseable {
         waitedNanos.clear();
     }
 
+    /** Deletes a copy only if it is found unused twice, so that it survives the restart of an application. */
     private void deleteUnusedCopies() {
         try {
             Set<String> unused = new HashSet<>(saved.names(SAVED_SUFFIX));
@@ -272,8 +276,11 @@ public final class ExternalLists implements AutoCloseable {
                 lists.keySet().forEach(name -> unused.remove(name.savedAs()));
             }
             for (String file : unused) {
-                saved.delete(file);
+                if (previouslyUnused.contains(file)) {
+                    saved.delete(file);
+                }
             }
+            previouslyUnused = unused;
         } catch (IOException e) {
             LOG.debug("cannot delete unused lists in {}: {}", saved.path(), IoErrorText.text(e));
         }

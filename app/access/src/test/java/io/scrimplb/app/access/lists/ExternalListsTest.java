@@ -295,6 +295,19 @@ class ExternalListsTest {
         assertThat(admitted("10.0.0.1", "10.0.0.2")).containsExactly("10.0.0.2");
     }
 
+    @Test
+    void theSavedCopySurvivesAShortAbsenceOfItsApplication() throws Exception {
+        var filter = new AllowSpec(List.of(write("10.0.0.1")));
+        bind(filter);
+        write("broken");
+        poll(11);
+        bind();
+        poll(2);
+        bind(filter);
+
+        assertThat(admitted("10.0.0.1")).isNotEmpty();
+    }
+
     private String write(String text) throws IOException {
         return "file:" + Files.writeString(directory.resolve("list"), text);
     }
