@@ -58,6 +58,8 @@ class LocalCaIT {
         }
         assertThat(curl(home, "https://blog.localhost")).doesNotContainIgnoringCase("strict-transport-security");
         assertThat(curl(home, "http://blog.localhost")).startsWith(acme ? "HTTP/1.1 301" : "HTTP/1.1 200");
+        assertThat(succeed(rig.scrimp("add", "-c", file, "wiki=3000,wiki.lan").under(home)))
+                .contains("wiki is served at https://wiki.lan/" + (acme ? "\n" : ", http://wiki.lan/"));
         String status = succeed(rig.scrimp("status", "--json", "-c", file).under(home));
         assertThat(new ObjectMapper().readTree(status).get("problems")).isEmpty();
         succeed(rig.scrimp("doctor", "-c", file).under(home));

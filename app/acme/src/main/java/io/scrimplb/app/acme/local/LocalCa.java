@@ -136,7 +136,8 @@ public final class LocalCa implements AutoCloseable {
 
     /** Returns whether certificates are missing that will be issued shortly. */
     public boolean isIssuing() {
-        return problems.isEmpty() && !issued.keySet().containsAll(wanted);
+        boolean stuck = problems.stream().anyMatch(problem -> problem.severity() == Problem.Severity.ERROR);
+        return !stuck && !issued.keySet().containsAll(wanted);
     }
 
     public List<Problem> problems() {
@@ -160,6 +161,14 @@ public final class LocalCa implements AutoCloseable {
         List<Problem> found = new ArrayList<>();
         if (usable.size() > 1 && usable.get(1).state() == Root.State.PUBLISHED) {
             found.add(LocalCaProblem.LOCAL_CA_CONFLICT.of(usable.get(1).fingerprint()));
+        }
+        List<String> tooBroad = wanted.stream()
+                .filter(host -> host.startsWith("*.") && host.lastIndexOf('.') == 1)
+                .sorted()
+                .toList();
+        if (!tooBroad.isEmpty()) {
+            found.add(LocalCaProblem.LOCAL_CA_WILDCARD_TOO_BROAD.of(
+                    String.join(", ", tooBroad), tooBroad.get(0).substring(2)));
         }
         if (hosts.size() > MAX_HOSTS) {
             found.add(LocalCaProblem.LOCAL_CA_TOO_MANY_HOSTS.of(MAX_HOSTS, hosts.size()));

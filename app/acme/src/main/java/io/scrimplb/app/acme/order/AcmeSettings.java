@@ -6,6 +6,8 @@ import io.scrimplb.app.core.certificates.JdkCrypto;
 import io.scrimplb.app.core.config.TlsConfig;
 import io.scrimplb.app.core.dnsprovider.ChallengeDns;
 import io.scrimplb.app.core.dnsprovider.TxtStore;
+import io.scrimplb.seed.address.PrivateAddresses;
+import io.scrimplb.seed.io.IpLiteral;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -41,7 +43,7 @@ public record AcmeSettings(
         Path state) {
     /** The hosts of well-known public CAs. They remain public even if {@code acme.ca} names a file with their roots. */
     private static final Pattern PUBLIC_AUTHORITY =
-            Pattern.compile(".*\\.(letsencrypt\\.org|pki\\.goog|(zerossl|ssl|sectigo|digicert|actalis)\\.com)");
+            Pattern.compile(".*\\.(letsencrypt\\.org|pki\\.goog|harica\\.gr|certum\\.pl" + "|(zerossl|ssl|sectigo|digicert|actalis|globalsign|buypass)\\.com)");
 
     /** The directory URL of Let's Encrypt. */
     public static final URI DEFAULT_DIRECTORY = URI.create("https://acme-v02.api.letsencrypt.org/directory");
@@ -86,9 +88,10 @@ public record AcmeSettings(
                 && WantedCertificates.refusal(host, dns, true).isEmpty();
     }
 
-    private static boolean isPrivate(URI directory, Optional<Path> authorityRoots) {
-        String host = String.valueOf(directory.getHost()).toLowerCase(Locale.ROOT);
+    static boolean isPrivate(URI directory, Optional<Path> authorityRoots) {
+        String host = String.valueOf(directory.getHost()).toLowerCase(Locale.ROOT).replaceFirst("\\.$", "");
         return CertificateNames.isLocal(host)
+ || IpLiteral.parse(host).filter(PrivateAddresses::isPrivate).isPresent()
                 || (authorityRoots.isPresent()
                         && !PUBLIC_AUTHORITY.matcher(host).matches());
     }

@@ -145,7 +145,10 @@ record WantedCertificates(SortedSet<String> hosts, SortedMap<String, Problem> re
         if (ALL_DIGITS.matcher(last).matches()) {
             return Optional.of(AcmeProblem.ACME_HOST_INVALID.about(host));
         }
-        boolean reserved = NEVER.contains(last) && !base.endsWith(".home.arpa");
+        // Multicast DNS uses a single label before .local. Longer names, such as nas.office.local, are in ordinary DNS.
+        boolean privateZone =
+                base.endsWith(".home.arpa") || (last.equals("local") && host.indexOf('.') < host.lastIndexOf('.'));
+        boolean reserved = NEVER.contains(last) && !privateZone;
         if (reserved || (!privateAuthority && CertificateNames.isLocal(base))) {
             return Optional.of(AcmeProblem.ACME_HOST_PRIVATE.about(host, last));
         }

@@ -190,4 +190,19 @@ class LocalCaTest {
         assertThat(certificates(first)).hasSize(LocalCa.MAX_HOSTS).contains(existing);
         assertProblem(first, LocalCaProblem.LOCAL_CA_TOO_MANY_HOSTS);
     }
+
+    @Test
+    void aWildcardThatClientsRejectIsReportedUntilItIsReplaced() {
+        start(first);
+        LocalCa ca = nodes.get(first).ca();
+        ca.setHosts(Set.of("*.localhost", "*.lan", "a.lan"));
+        settle();
+        assertProblem(first, LocalCaProblem.LOCAL_CA_WILDCARD_TOO_BROAD);
+        assertThat(ca.problems().get(0).details()).contains("for *.lan, *.localhost, because", "*.apps.lan");
+
+        ca.setHosts(Set.of("*.apps.lan", "a.lan"));
+        assertThat(ca.isIssuing()).as("a warning does not hide missing certificates").isTrue();
+        settle();
+        assertThat(ca.problems()).isEmpty();
+    }
 }

@@ -4,13 +4,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.PortRange;
+import java.net.URI;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class WantedCertificatesTest {
@@ -52,7 +56,7 @@ class WantedCertificatesTest {
 
     @Test
     void namesOfPrivateNetworksNeedAPrivateAuthority() {
-        for (String host : List.of("shop.test", "db.internal", "nas.home", "a.corp")) {
+        for (String host : List.of("shop.test", "db.internal", "nas.home", "a.corp", "nas.office.local")) {
             assertThat(WantedCertificates.refusal(host, false, false)).as(host).isPresent();
             assertThat(WantedCertificates.refusal(host, false, true)).as(host).isEmpty();
         }
@@ -181,5 +185,21 @@ class WantedCertificatesTest {
 
         assertThat(wanted.hosts()).containsExactly("1.2.3.4", "[2a01::1]", "example.com");
         assertThat(wanted.refused()).containsOnlyKeys("1.2.3.5");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "ca.lan, , true",
+        "192.168.1.5:9000, , true",
+        "[fd00::5], , true",
+        "ca.example.com, roots.pem, true",
+        "ca.example.com, , false",
+        "8.8.8.8, , false",
+        "acme-v02.api.letsencrypt.org, roots.pem, false",
+        "acme-v02.api.letsencrypt.org., roots.pem, false"
+    })
+    void anAuthorityIsPrivateIfItsAddressOrItsRootsAre(String host, Path roots, boolean expected) {
+        assertThat(AcmeSettings.isPrivate(URI.create("https://" + host + "/directory"), Optional.ofNullable(roots)))
+                .isEqualTo(expected);
     }
 }

@@ -121,7 +121,7 @@ record Placements(Plan plan, ApplicationTable applications, OfferIntake intake, 
         return new Placement(
                 number,
                 Placement.State.SERVED,
-                first(routes).stream().map(this::url).toList(),
+                urls(name, first(routes), isOpen),
                 notes);
     }
 
@@ -216,6 +216,22 @@ record Placements(Plan plan, ApplicationTable applications, OfferIntake intake, 
                         routes.paths().stream().map(path -> new Route(routes.kind(), routes.port(), host, path)))
                 .limit(MAX_ROUTES)
                 .toList();
+    }
+
+    /** Returns the URLs of an application's routes, starting with those that {@link LocalHttpsRoutes} has added. */
+    private List<String> urls(String name, List<Route> routes, Predicate<ListenPort> isOpen) {
+        ClaimPolicy policy = plan.policy().operator().claims();
+        int httpsPort = policy.tls().httpsPort();
+        List<String> urls = new ArrayList<>();
+        for (Route route : routes) {
+            if (route.port() == policy.defaultListenPort()
+                    && plan.hasLocalHttps(name, route.host())
+                    && isOpen.test(ListenPort.tcp(httpsPort))) {
+                urls.add(new Route(route.kind(), httpsPort, route.host(), route.path()).url(true));
+            }
+        }
+        urls.addAll(routes.stream().map(this::url).toList());
+        return urls.subList(0, Math.min(urls.size(), MAX_ROUTES));
     }
 
     private String url(Route route) {

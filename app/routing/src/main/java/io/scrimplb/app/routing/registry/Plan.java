@@ -6,6 +6,7 @@ import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.rollout.RolloutSnapshot;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.ProxySpec;
+import io.scrimplb.proxy.spec.RouteSpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -34,6 +35,7 @@ public final class Plan {
     private final CertificateQuota certificateQuota;
     private final ProxySpec spec;
     private final Map<String, Claims> certificateHosts;
+    private final List<RouteSpec> localHttps;
     private final Map<String, Set<Problem>> refusals;
     private final RegistryStatus status;
     private final Optional<Uptime> deadline;
@@ -62,9 +64,7 @@ public final class Plan {
         routes = AssignedRoutes.assign(applications, policy, previous == null ? null : previous.routes);
         decisions = OperatorDecisions.of(policy.operator().shared(), sources, now.wall());
         SpecDerivation derivation = new SpecDerivation(policy.operator(), routes, applications, finder);
-        if (policy.material().local().isPresent()) {
-            derivation.addLocalHttps(applications.claims());
-        }
+        localHttps = policy.material().local().isPresent() ? derivation.addLocalHttps(applications.claims()) : List.of();
         applicationPlanner = new ApplicationPlanner(sources, policy, decisions, derivation.listeners(), now);
         List<ApplicationPlanner.Planned> memo = previous == null
                 ? List.of()
@@ -106,6 +106,11 @@ public final class Plan {
 
     List<Route> routesOf(String application) {
         return routes.of(application);
+    }
+
+    /** Returns whether an application's host on the unencrypted default port is also served on the HTTPS port. */
+    boolean hasLocalHttps(String application, String host) {
+        return localHttps.stream().anyMatch(route -> route.host().equals(host) && route.upstream().equals(application));
     }
 
     AssignedRoutes routes() {

@@ -103,14 +103,19 @@ final class SpecDerivation {
         }
     }
 
-    /** Serves local names over HTTPS as well, if the default port is unencrypted. Call it once the local CA exists. */
-    void addLocalHttps(ClaimTable claims) {
+    /**
+     * Serves local names over HTTPS as well, if the default port is unencrypted. Call it once the local CA exists.
+     *
+     * @return the added routes
+     */
+    List<RouteSpec> addLocalHttps(ClaimTable claims) {
         List<RouteSpec> added = new LocalHttpsRoutes(policy.claims(), assignment, claims).derive();
         if (!added.isEmpty()) {
             int port = policy.claims().tls().httpsPort();
             listeners.put(ListenPort.tcp(port), httpListener(port, true));
             routes.addAll(added);
         }
+        return added;
     }
 
     Map<ListenPort, ListenerSpec> listeners() {
