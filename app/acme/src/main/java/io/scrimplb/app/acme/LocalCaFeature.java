@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
@@ -91,11 +92,22 @@ final class LocalCaFeature implements Feature, BalancerExtension {
         if (!List.of("true", "false").contains(replace)) {
             return Reply.text(400, "replace must be true or false");
         }
-        return authority()
-                .publish(Boolean.parseBoolean(replace))
-                .completeOnTimeout(
-                        Reply.text(503, "the root has not been saved yet; try again"), REPLY_SECONDS, TimeUnit.SECONDS)
+        CompletableFuture<Reply> reply = authority().publish(Boolean.parseBoolean(replace));
+        // The caller may connect as soon as it has the root, so wait for the proxy. The first round opens the HTTPS port,
+        // which determines the hosts that need a certificate. The second round installs their certificates.
+        reply.thenCompose(saved -> install())
+                .thenCompose(opened -> install())
+                .completeOnTimeout(true, REPLY_SECONDS, TimeUnit.SECONDS)
                 .join();
+        return reply.getNow(Reply.text(503, "the root has not been saved yet; try again"));
+    }
+
+    /** Issues the missing certificates. The future completes when the control loop has applied them. */
+    private CompletableFuture<Boolean> install() {
+        return authority()
+                .issuePending()
+                .thenCompose(issued -> balancer.control().change(registry -> false))
+                .thenApply(status -> true);
     }
 
     @Override

@@ -54,7 +54,7 @@ class LocalCaIT {
         Files.writeString(root(), succeed(rig.scrimp("ca", "-c", file).under(home)));
 
         for (String host : List.of("blog.localhost", "localhost", "nas.home.arpa", "any.apps.lan")) {
-            Waiting.until(host + " answers", () -> curl(home, "https://" + host).endsWith("blog"));
+            assertThat(curl(home, "https://" + host)).as(host).endsWith("blog");
         }
         assertThat(curl(home, "https://blog.localhost")).doesNotContainIgnoringCase("strict-transport-security");
         assertThat(curl(home, "http://blog.localhost")).startsWith(acme ? "HTTP/1.1 301" : "HTTP/1.1 200");

@@ -144,6 +144,11 @@ public final class LocalCa implements AutoCloseable {
         return problems;
     }
 
+    /** Issues any missing certificates. The future completes when they have been passed to the registry. */
+    public CompletableFuture<?> issuePending() {
+        return CompletableFuture.runAsync(this::refresh, worker);
+    }
+
     private void refresh() {
         refreshQueued.set(false);
         if (roots.usable().isEmpty() && !hadRoot && !wanted.isEmpty() && (roots.isCaughtUp() || waitedForCluster)) {
