@@ -93,7 +93,8 @@ final class LocalCaFeature implements Feature, BalancerExtension {
             return Reply.text(400, "replace must be true or false");
         }
         CompletableFuture<Reply> reply = authority().publish(Boolean.parseBoolean(replace));
-        // The caller may connect as soon as it has the root, so wait for the proxy. The first round opens the HTTPS port,
+        // The caller may connect as soon as it has the root, so wait for the proxy. The first round opens the HTTPS
+        // port,
         // which determines the hosts that need a certificate. The second round installs their certificates.
         reply.thenCompose(saved -> install())
                 .thenCompose(opened -> install())

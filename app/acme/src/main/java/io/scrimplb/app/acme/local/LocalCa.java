@@ -162,6 +162,9 @@ public final class LocalCa implements AutoCloseable {
         Set<String> hosts = new TreeSet<>(wanted);
         hosts.addAll(restored);
         issue(usable.get(0), hosts);
+        if (usable.get(0).state() == Root.State.PUBLISHED) {
+            registry.markLocalRootPublished();
+        }
 
         List<Problem> found = new ArrayList<>();
         if (usable.size() > 1 && usable.get(1).state() == Root.State.PUBLISHED) {

@@ -43,7 +43,8 @@ public record AcmeSettings(
         Path state) {
     /** The hosts of well-known public CAs. They remain public even if {@code acme.ca} names a file with their roots. */
     private static final Pattern PUBLIC_AUTHORITY =
-            Pattern.compile(".*\\.(letsencrypt\\.org|pki\\.goog|harica\\.gr|certum\\.pl" + "|(zerossl|ssl|sectigo|digicert|actalis|globalsign|buypass)\\.com)");
+            Pattern.compile(".*\\.(letsencrypt\\.org|pki\\.goog|harica\\.gr|certum\\.pl"
+                    + "|(zerossl|ssl|sectigo|digicert|actalis|globalsign|buypass)\\.com)");
 
     /** The directory URL of Let's Encrypt. */
     public static final URI DEFAULT_DIRECTORY = URI.create("https://acme-v02.api.letsencrypt.org/directory");
@@ -89,9 +90,10 @@ public record AcmeSettings(
     }
 
     static boolean isPrivate(URI directory, Optional<Path> authorityRoots) {
-        String host = String.valueOf(directory.getHost()).toLowerCase(Locale.ROOT).replaceFirst("\\.$", "");
+        String host =
+                String.valueOf(directory.getHost()).toLowerCase(Locale.ROOT).replaceFirst("\\.$", "");
         return CertificateNames.isLocal(host)
- || IpLiteral.parse(host).filter(PrivateAddresses::isPrivate).isPresent()
+                || IpLiteral.parse(host).filter(PrivateAddresses::isPrivate).isPresent()
                 || (authorityRoots.isPresent()
                         && !PUBLIC_AUTHORITY.matcher(host).matches());
     }

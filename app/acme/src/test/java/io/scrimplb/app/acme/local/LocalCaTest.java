@@ -62,7 +62,7 @@ class LocalCaTest {
     }
 
     private List<CertificateSpec> certificates(Host host) {
-        return nodes.get(host).registry().material().local().orElse(List.of());
+        return nodes.get(host).registry().material().local();
     }
 
     private X509Certificate leaf(Host host) {
@@ -201,8 +201,22 @@ class LocalCaTest {
         assertThat(ca.problems().get(0).details()).contains("for *.lan, *.localhost, because", "*.apps.lan");
 
         ca.setHosts(Set.of("*.apps.lan", "a.lan"));
-        assertThat(ca.isIssuing()).as("a warning does not hide missing certificates").isTrue();
+        assertThat(ca.isIssuing())
+                .as("a warning does not hide missing certificates")
+                .isTrue();
         settle();
         assertThat(ca.problems()).isEmpty();
+    }
+
+    @Test
+    void onlyAnOperatorsRequestTurnsOnLocalHttpsEverywhere() {
+        start(first, second);
+        assertThat(certificates(first)).hasSize(1);
+        assertThat(nodes.values()).noneMatch(node -> node.registry().material().localRootPublished());
+
+        publish(first, false);
+        first.kill();
+        start(first);
+        assertThat(nodes.values()).allMatch(node -> node.registry().material().localRootPublished());
     }
 }

@@ -184,9 +184,10 @@ public record ApplicationCommands(CommandContext context) {
         context.hint("It is defined in " + added.definedIn());
         for (String url : added.urls()) {
             if (CertificateNames.isLocal(url.replaceFirst("^https?://([^:/]+).*", "$1"))) {
-                context.hint(url.startsWith("https:")
- ? "If clients do not trust the certificate for a local name, run 'scrimp ca'"
- : "To set up HTTPS for local names, run 'scrimp ca'");
+                context.hint(
+                        url.startsWith("https:")
+                                ? "If clients do not trust the certificate for a local name, run 'scrimp ca'"
+                                : "To set up HTTPS for local names, run 'scrimp ca'");
                 break;
             }
         }

@@ -55,7 +55,8 @@ public final class CertificateRegistry {
     /** The certificates most recently passed to the listener. */
     private List<CertificateSpec> shown = List.of();
 
-    private Optional<List<CertificateSpec>> shownLocal = Optional.empty();
+    private List<CertificateSpec> shownLocal = List.of();
+    private boolean localRootPublished;
 
     private @Nullable CertificateSpec selfSigned;
     private @Nullable Consumer<TlsMaterial> listener;
@@ -114,9 +115,7 @@ public final class CertificateRegistry {
         List<CertificateStatus> shown = new ArrayList<>();
         synchronized (lock) {
             entries.forEach((origin, list) -> list.forEach(entry -> shown.add(status(origin, entry, now))));
-            if (selfSigned != null
-                    && snapshot().certificates().isEmpty()
-                    && shownLocal.orElse(List.of()).isEmpty()) {
+            if (selfSigned != null && snapshot().certificates().isEmpty() && shownLocal.isEmpty()) {
                 shown.add(status(CertificateSource.SELF_SIGNED, CertificateEntry.of(selfSigned), now));
             }
         }
@@ -140,6 +139,16 @@ public final class CertificateRegistry {
         return hosts;
     }
 
+    /** Records that an operator has fetched the root of the local CA. */
+    public void markLocalRootPublished() {
+        synchronized (lock) {
+            if (!localRootPublished) {
+                localRootPublished = true;
+                notifyListeners();
+            }
+        }
+    }
+
     private void notifyListeners() {
         TlsMaterial now = snapshot();
         shown = now.certificates();
@@ -153,10 +162,10 @@ public final class CertificateRegistry {
         List<CertificateSpec> certificates = new ArrayList<>();
         certificates.addAll(working(entries.getOrDefault(CertificateSource.FILE, List.of())));
         certificates.addAll(working(entries.getOrDefault(CertificateSource.ACME, List.of())));
-        List<CertificateEntry> local = entries.get(CertificateSource.LOCAL_CA);
         return new TlsMaterial(
                 expiredLast(certificates, clock.instant()),
-                local == null ? Optional.empty() : Optional.of(working(local)),
+                working(entries.getOrDefault(CertificateSource.LOCAL_CA, List.of())),
+                localRootPublished,
                 challenges,
                 this::selfSigned);
     }

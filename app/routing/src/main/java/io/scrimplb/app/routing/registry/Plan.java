@@ -64,7 +64,9 @@ public final class Plan {
         routes = AssignedRoutes.assign(applications, policy, previous == null ? null : previous.routes);
         decisions = OperatorDecisions.of(policy.operator().shared(), sources, now.wall());
         SpecDerivation derivation = new SpecDerivation(policy.operator(), routes, applications, finder);
-        localHttps = policy.material().local().isPresent() ? derivation.addLocalHttps(applications.claims()) : List.of();
+        // A tenant can cause the root to be created, but must not thereby expose the operator's names on another port.
+        localHttps =
+                policy.material().localRootPublished() ? derivation.addLocalHttps(applications.claims()) : List.of();
         applicationPlanner = new ApplicationPlanner(sources, policy, decisions, derivation.listeners(), now);
         List<ApplicationPlanner.Planned> memo = previous == null
                 ? List.of()
@@ -110,7 +112,8 @@ public final class Plan {
 
     /** Returns whether an application's host on the unencrypted default port is also served on the HTTPS port. */
     boolean hasLocalHttps(String application, String host) {
-        return localHttps.stream().anyMatch(route -> route.host().equals(host) && route.upstream().equals(application));
+        return localHttps.stream()
+                .anyMatch(route -> route.host().equals(host) && route.upstream().equals(application));
     }
 
     AssignedRoutes routes() {

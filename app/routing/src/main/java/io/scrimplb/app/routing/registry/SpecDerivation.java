@@ -104,7 +104,7 @@ final class SpecDerivation {
     }
 
     /**
-     * Serves local names over HTTPS as well, if the default port is unencrypted. Call it once the local CA exists.
+     * Serves local names over HTTPS as well, if the default port is unencrypted.
      *
      * @return the added routes
      */
@@ -139,7 +139,7 @@ final class SpecDerivation {
             problems.add(RegistryProblem.HTTP3_NEEDS_HTTPS.of().withCause(whyHttpsIsOff()));
         }
         List<CertificateSpec> certificates = new ArrayList<>(certificates(material));
-        certificates.addAll(material.local().orElse(List.of()));
+        certificates.addAll(material.local());
         return new ProxySpec(
                 0,
                 List.copyOf(listeners.values()),

@@ -10,7 +10,6 @@ import io.scrimplb.app.routing.registry.TestCluster;
 import io.scrimplb.proxy.spec.ChallengeSpec;
 import java.time.Clock;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import org.junit.jupiter.api.Test;
@@ -37,7 +36,8 @@ class CertificateDeliveryTest {
 
             delivery.deliver(new TlsMaterial(
                     List.of(),
-                    Optional.empty(),
+                    List.of(),
+                    false,
                     List.of(new ChallengeSpec.Http("token", "content")),
                     TestCluster.NO_CERTIFICATES.fallback()));
             applying.await();

@@ -456,7 +456,7 @@ class RegistryTlsTest {
     }
 
     private void createLocalCa() {
-        board.replace(CertificateSource.LOCAL_CA, List.of());
+        board.markLocalRootPublished();
         cluster.registry.material(board.material());
     }
 
