@@ -40,7 +40,16 @@ import org.junit.jupiter.api.Test;
 final class ConfigBindingTest {
     /** A scalar type reveals its Java class only by parsing a text. Add a text here if a new type accepts none of these. */
     private static final List<String> EXAMPLES = List.of(
-            "10", "10s", "10%", "true", "/tmp", "example.com", "https://example.com", "192.0.2.1", "header:X-Version");
+            "10",
+            "10s",
+            "10%",
+            "true",
+            "/tmp",
+            "example.com",
+            "https://example.com",
+            "192.0.2.1",
+            "header:X-Version",
+            "{name}.example.com");
 
     private static final Set<Class<?>> BOUND_RECORDS = new LinkedHashSet<>();
     private static final List<ObjectType> OBJECTS = new ArrayList<>();

@@ -230,7 +230,7 @@ public enum RegistryProblem implements ProblemCode {
             "Start the newer container. To use the other container instead, recreate it, but first"
                     + " check its machine's clock, which decides which container counts as newer.")),
     CLOSED_APPLICATION_GONE(closed("Define the application again, or")),
-    CLOSED_DEFINITION_INVALID(closed("Correct the definition, or delete it and")),
+    CLOSED_DEFINITION_INVALID(closed("Correct or confirm the definition, or delete it and")),
     ROUTE_WAS_PROTECTED(notRouted(
             "The route {route} answers 503, so that no other application serves it unprotected."
                     + " Its own application is gone, and had either access restrictions or an"

@@ -886,7 +886,7 @@ class RegistryProtectionTest {
                 .contains(
                         "A domain in the definition could not be read",
                         "a.test/admin, b.test/admin",
-                        "Correct the definition")
+                        "Correct or confirm the definition")
                 .doesNotContain("*");
     }
 
