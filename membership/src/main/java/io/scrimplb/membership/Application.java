@@ -58,7 +58,8 @@ public record Application(
      */
     public static final String UNKNOWN_DOMAIN = "unknown.invalid";
 
-    private static final int DEFAULT_WEIGHT = 100;
+    /** The weight of an application that does not set one. */
+    public static final int DEFAULT_WEIGHT = 100;
 
     public Application {
         domains = List.copyOf(domains);

@@ -96,7 +96,7 @@ class OperatorIT {
                         "balance.policy round-robin static-backends/old",
                         "queue-size 100 default",
                         "endpoints." + first + ".state disabled applications/old",
-                        "endpoints." + second + ".weight 100 static-backends/old");
+                        "endpoints." + second + ".weight 100 default");
 
         send("PATCH", "config/applications/old", "{'maintenance':{'message':'back soon'}}");
         Waiting.until(

@@ -74,7 +74,7 @@ final class ConsoleCluster implements AutoCloseable {
         return port;
     }
 
-    /** Starts a backend with one application. */
+    /** Starts a backend with one application, which sets its own weight. */
     void join(String application, String version) throws Exception {
         ObjectNode config = member().put("admin-address", "off");
         config.putObject("backend-config")
@@ -83,6 +83,7 @@ final class ConsoleCluster implements AutoCloseable {
                 .put("name", application)
                 .put("listen-port", port)
                 .put("version", version)
+                .put("weight", 50)
                 .put("application-port", application());
         config.withArray("/backend-config/applications/0/domains").add(application + ".test");
         parts.push(Backend.start(load(config, application, Role.BACKEND)));

@@ -143,6 +143,10 @@ class ConsoleIT {
                     .isBetween(0L, 20L);
             assertThat(pixels("#applications tbody tr", "bottom")).isLessThan(640);
             assertThat(pixels(".hero button", "right")).isLessThan(360);
+            assertThat(browser.run("""
+                    return [...document.querySelector('#applications tbody tr').cells]
+                      .map(cell => getComputedStyle(cell, '::before'))
+                      .filter(label => label.display !== 'none').map(label => label.content).join()""")).asString().contains("Runs on", "Last 24 hours", "Last request");
             assertThat(browser.barriers()).isEmpty();
 
             browser.press("and 2 more");
@@ -168,6 +172,7 @@ class ConsoleIT {
 
         Browser.until("it is served", () -> served("quiet").startsWith("HTTP/1.1 200"));
         Browser.until("the request is described", () -> refreshed("#traffic").contains("1 request"));
+        assertThat(browser.text("#traffic")).doesNotContain("since");
         assertThat(browser.text(".chart")).isEmpty();
         browser.press("Show chart");
         browser.awaitText("#traffic .chart", "Each bar");
@@ -187,6 +192,19 @@ class ConsoleIT {
         browser.awaitText("#traffic .chart", "Each bar");
         browser.awaitText("#usage .chart", "Transfer on each day");
         assertThat(browser.barriers()).isEmpty();
+    }
+
+    @Test
+    void aWeightIsAttributedToTheDefinitionOnlyIfItIsNotTheDefault() throws Exception {
+        cluster.add("weighted");
+        open("weighted");
+        browser.awaitText("#settings", "Defined in");
+        assertThat(browser.text("#settings")).doesNotContain(".weight");
+
+        cluster.send("PATCH", "config/static-backends/weighted", "{\"weight\":7}");
+
+        Browser.until("the weight is listed", () -> refreshed("#settings").contains(".weight"));
+        assertThat(browser.text("#settings")).containsPattern("\\.weight\\s+static-backends/weighted\\s+7");
     }
 
     @Test

@@ -26,10 +26,10 @@ function endpointState(endpoint, { protocol, problems = [] }) {
   }[state] ?? ['error', `${capital(state)}${since}${why ? `: it ${why}` : ''}`];
 }
 
-function load(endpoint) {
+function load(endpoint, unit) {
   const { 'requests-per-second': requests, 'errors-per-second': errors, 'p95-seconds': latency, 'in-flight': inFlight } = endpoint;
   if (!requests) return html`<span class="dim">${inFlight ? `${count(inFlight)} in flight` : 'Idle'}</span>`;
-  return lines(html`${requests < 10 ? requests.toFixed(1) : count(requests)} a second${errors > 0
+  return lines(html`${requests < 10 ? requests.toFixed(1) : count(requests)} ${unit}s per second${errors > 0
     && html`, <span class="error">${percent(Math.min(1, errors / requests))} fail</span>`}`, latency != null && `95 % within ${duration(latency)}`);
 }
 
@@ -45,7 +45,7 @@ function Endpoints({ application }) {
     <${Card} id="endpoints" title="Endpoints" tools=${canChange && several && html`<button type="button" onClick=${() => actions.balance(name)}>Balancing…</button>`}>
       <${Table} rows=${endpoints} rowKey=${one => `${one.address} ${one.member}`} none="It is not running on any machine." columns=${[
     ['Endpoint', one => named(endpointState(one, application)[0], one.label, html`<small>${endpointState(one, application)[1]}</small>`)],
-    ['Now', load],
+    ['Now', one => load(one, unitOf(application))],
     endpoints.some(one => one.version) && ['Version', one => one.version],
     several && ['Weight', one => one.weight, 'number'],
     canChange && ['Actions', buttons, 'actions'],

@@ -95,7 +95,8 @@ export function TrafficCard({ application, unit = 'request' }) {
   const all = intervals(history.data), active = all.filter(hasTraffic);
   if (!active.length) return html`<${Card} id="traffic" title="Traffic"><p class="dim">No ${unit}s in the last ${SPANS[span]}.</p><//>`;
   if (active.length < MIN_BARS && !wantsChart) {
-    const period = one => one === all.at(-1) ? `since ${exact(one.from)}` : `between ${exact(one.from)} and ${exact(one.to)}`;
+    const period = one => one !== all.at(-1) ? `between ${exact(one.from)} and ${exact(one.to)}`
+      : active.length > 1 ? `since ${exact(one.from)}` : `in the last ${barLength(history.data)}`;
     return html`
       <${Card} id="traffic" title="Traffic" tools=${html`<button type="button" class="link" onClick=${() => setWantsChart(true)}>Show chart</button>`}>
         <div>

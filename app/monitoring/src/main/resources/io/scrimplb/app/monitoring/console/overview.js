@@ -97,7 +97,7 @@ function Headline() {
   const { site, lost } = useContext(Shared), { mark, text } = headline(site, lost), { totals } = site;
   const [worst, ...others] = lost ? [] : worstFirst(site).slice(0, SHOWN_PROBLEMS);
   const calm = lost ? 'The last known state is shown below.' : site.unanswered.length ? 'Its traffic and its problems are missing here.'
-    : `${plural(totals.machines, 'machine')}, no problem.`;
+    : `${plural(totals.machines, 'machine')}, no problems.`;
   return html`
     <section class="card hero ${mark} ${worst ? expanded ? 'expanded' : 'collapsed' : ''}" aria-label="State">
       <div class="named">

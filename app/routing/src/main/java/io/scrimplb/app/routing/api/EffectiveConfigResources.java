@@ -19,6 +19,7 @@ import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.EndpointStatus;
 import io.scrimplb.app.routing.registry.MemberStatus;
 import io.scrimplb.app.routing.registry.RegistryStatus;
+import io.scrimplb.membership.Application;
 import io.scrimplb.proxy.spec.AdminState;
 import io.scrimplb.proxy.spec.EndpointSpec;
 import java.io.ByteArrayOutputStream;
@@ -217,12 +218,14 @@ public final class EffectiveConfigResources {
         }
         String path = "endpoints." + endpoint.address();
         values.add(new EffectiveValue(path + ".state", ConfigNames.of(state), origin));
+        // Announcements do not distinguish an omitted weight from one that is set to the default.
+        ValueOrigin defined = endpoint.weight() == Application.DEFAULT_WEIGHT
+                ? ValueOrigin.DEFAULT
+                : offeredBy(endpoint.member(), application, decided);
         values.add(new EffectiveValue(
                 path + ".weight",
                 Integer.toString(endpoint.weight()),
-                decision.weight().isPresent()
-                        ? document(application)
-                        : offeredBy(endpoint.member(), application, decided)));
+                decision.weight().isPresent() ? document(application) : defined));
     }
 
     private static ValueOrigin document(String application) {
