@@ -67,7 +67,7 @@ check_manuals() {
     check_manuals "$@" "$command"
   done
   if (($# == 0)); then
-    has "commands in the help" "backend backup ban bans config" "$commands"
+    has "commands in the help" "backend backup ban bans ca config confirm" "$commands"
     say "--help, the man pages and the completion name the same commands and options"
   fi
 }
