@@ -142,7 +142,7 @@ class PebbleOrdersIT {
             cluster.answerAlpn(tls, loadBalancer);
 
             loadBalancer.service.held(ofOperator(HOST, "*.wild.test"));
-            hopeless.service.held(ofOperator("nobody.test", "10.0.0.1", "single"));
+            hopeless.service.held(ofOperator("nobody.test", "127.9.9.9", "single"));
 
             await().atMost(HELLO_TIMEOUT).untilAsserted(() -> {
                 assertThat(leaf(loadBalancer))
@@ -162,7 +162,7 @@ class PebbleOrdersIT {
                             .counter(AcmeMetrics.ACME_ORDERS, "result", "failed")
                             .doubleValue())
                     .isEqualTo(1);
-            assertThat(pebble.log()).doesNotContain("10.0.0.1").doesNotContain("single");
+            assertThat(pebble.log()).doesNotContain("127.9.9.9").doesNotContain("single");
         }
     }
 
