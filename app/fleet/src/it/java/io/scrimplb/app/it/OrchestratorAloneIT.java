@@ -63,7 +63,7 @@ class OrchestratorAloneIT {
         assertThat(admin.status().path("problems").toString())
                 .contains(
                         "shop.test:" + https + ": The certificate expires at",
-                        "other.test:" + https + ": The certificate is for other names")
+                        "other.example.com:" + https + ": The certificate is for other names")
                 .doesNotContain("good.test");
 
         orchestrator.awaitLog("the machine count is 1, and 'min' is 2");
@@ -95,7 +95,7 @@ class OrchestratorAloneIT {
                    "certificates": [{"chain": "%2$s/good.pem", "key": "%2$s/good.key"},
                                     {"chain": "%2$s/shop.pem", "key": "%2$s/shop.key"}],
                    "static-backends": [{"name": "shop", "addresses": ["127.0.0.1:%3$d"],
-                                        "domains": ["good.test", "shop.test", "other.test"]}]}}
+                                        "domains": ["good.test", "shop.test", "other.example.com"]}]}}
                 """.formatted(
                 clusterPort, directory, rig.closing(TestEndpoint.named("shop")).port()));
         rig.closing(LoadBalancer.start(
