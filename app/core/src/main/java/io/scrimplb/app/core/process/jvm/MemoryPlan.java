@@ -84,7 +84,12 @@ public record MemoryPlan(
             "-XX:LoopOptsCount=5",
             "-XX:-DoEscapeAnalysis",
             "-XX:MaxNodeLimit=25000",
-            "-XX:NodeLimitFudgeFactor=1000");
+            "-XX:NodeLimitFudgeFactor=1000",
+            // The largest compilations after a start are the JDK's elliptic curve arithmetic and one method of its
+            // generator of lambda classes. Each would take about 10 MB for several seconds.
+            "-XX:CompileCommand=quiet",
+            "-XX:CompileCommand=dontinline,sun.security.util.math.*::*",
+            "-XX:CompileCommand=exclude,jdk.internal.org.objectweb.asm.Frame::execute");
 
     /** The minimum for buffers outside the small mode. It holds the windows of a few fast transfers on long lines. */
     private static final long LONG_LINE_BUFFER_BYTES = 40 * MB;
