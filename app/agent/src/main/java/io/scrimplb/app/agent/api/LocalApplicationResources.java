@@ -38,9 +38,8 @@ public final class LocalApplicationResources {
     static final Reply FORBIDDEN = Reply.text(
             403,
             "only root and the user that runs this process may change its applications; run the command as one of"
-                    + " those users on the same machine. Alternatively, log in with the link from 'scrimp"
-                    + " console' or send the"
-                    + " admin-token");
+                    + " those users on the same machine, with the same -c FILE as the process. Alternatively, log in"
+                    + " with the link from 'scrimp console' or send the admin-token");
 
     /**
      * The summary of one application in a list response.

@@ -134,7 +134,7 @@ final class AdminHandler {
         URI query = everybody ? NO_QUERY : target;
         return new Admission(
                 reads ? 0 : everybody ? MAX_PUBLIC_BODY_BYTES : AdminConnection.MAX_BODY_BYTES,
-                body -> page.responder()
+                body -> offerSocket(caller, page.responder()
                         .answer(new AdminRequest(
                                 method,
                                 path,
@@ -144,7 +144,28 @@ final class AdminHandler {
                                 body,
                                 client,
                                 caller,
-                                headers)));
+                                headers))));
+    }
+
+    /**
+     * Names the Unix socket if a resource refuses an anonymous local caller. That caller may be root, running a command
+     * that does not know the state directory.
+     */
+    private HandlerResult offerSocket(Caller caller, HandlerResult result) {
+        if (!caller.isAnyLocalUser()) {
+            return result;
+        }
+        if (result instanceof HandlerResult.Later later) {
+            return (HandlerResult.Later) client -> later.request(reply -> client.accept(withSocketIfRefused(reply)));
+        }
+        return withSocketIfRefused((Reply) result);
+    }
+
+    private Reply withSocketIfRefused(Reply reply) {
+        Optional<Path> path = socket.get();
+        return path.isPresent() && (reply.status() == 401 || reply.status() == 403)
+                ? reply.with(AdminSocket.HEADER, URLEncoder.encode(path.get().toString(), StandardCharsets.UTF_8))
+                : reply;
     }
 
     /**
@@ -163,9 +184,7 @@ final class AdminHandler {
                                 + "send a token from 'scrimp token create' or the admin-token"
                                 + " (Authorization: Bearer …)")
                 .with("WWW-Authenticate", Authentication.CHALLENGE);
-        return new RequestRefusedException(path.map(own ->
-                        refusal.with(AdminSocket.HEADER, URLEncoder.encode(own.toString(), StandardCharsets.UTF_8)))
-                .orElse(refusal));
+        return new RequestRefusedException(withSocketIfRefused(refusal));
     }
 
     private Caller identify(HttpRequest request, InetAddress client, boolean forwarded) throws RequestRefusedException {

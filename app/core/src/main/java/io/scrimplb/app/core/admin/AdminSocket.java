@@ -25,7 +25,7 @@ import java.util.stream.IntStream;
 public final class AdminSocket implements AutoCloseable {
 
     /**
-     * When a change is rejected for lack of a token, this response header gives the URL-encoded path of our Unix
+     * When a request is rejected for lack of a token, this response header gives the URL-encoded path of our Unix
      * socket. The CLI can retry there without a token.
      */
     public static final String HEADER = "Scrimp-Socket";

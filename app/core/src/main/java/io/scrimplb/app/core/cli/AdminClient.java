@@ -240,7 +240,8 @@ public final class AdminClient {
             }
             byte[] response = readAll(channel, deadline);
             Reply reply = parse(response);
-            Optional<AdminClient> socket = reply.status() == HttpURLConnection.HTTP_UNAUTHORIZED
+            boolean refused = reply.status() == HttpURLConnection.HTTP_UNAUTHORIZED || reply.status() == HttpURLConnection.HTTP_FORBIDDEN;
+Optional<AdminClient> socket = refused
                             && channel.getRemoteAddress() instanceof InetSocketAddress asked
                     ? socketNamedIn(response, asked)
                     : Optional.empty();
@@ -249,10 +250,10 @@ public final class AdminClient {
     }
 
     /**
-     * A 401 response may name a Unix socket on which we can retry without a token. Returns a client for that socket, or
+     * A 401 or 403 may name a Unix socket on which we can retry without a token. Returns a client for that socket, or
      * empty if none can be trusted.
      *
-     * <p>The socket must belong to the process that sent the 401. Otherwise, commands meant for a remote server behind
+     * <p>The socket must belong to the process that responded. Otherwise, commands meant for a remote server behind
      * an SSH tunnel could run on the local server.
      *
      * @param asked the TCP address that sent the response

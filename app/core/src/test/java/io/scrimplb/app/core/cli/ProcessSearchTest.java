@@ -70,12 +70,13 @@ class ProcessSearchTest {
     /** Starts a process that tells its name to operators. */
     private AdminAddress start(String name, Role role, LoadedConfig config) throws Exception {
         Resource who = new Resource("POST", "/api/v1/who", Access.OPERATE, request -> Reply.text(200, name));
+        Resource owner = new Resource("GET", "/api/v1/owner", Access.OPERATE, request -> Reply.text(request.caller().ownsProcess() ? 200 : 403, name));
         AdminAddress admin = new AdminAddress(
                 config,
                 role,
                 Optional.of(state),
                 List::of,
-                () -> new AdminSources(List::of, page -> {}, status -> {}, List.of(who)));
+                () -> new AdminSources(List::of, page -> {}, status -> {}, List.of(who, owner)));
         ends.add(admin::close);
         admin.start();
         return admin;
@@ -164,10 +165,12 @@ class ProcessSearchTest {
                 .orElseThrow();
 
         assertThat(who(client).body()).isEqualTo("lb");
+        assertThat(client.get("/api/v1/owner", PATIENCE).status()).isEqualTo(200);
 
         // As if the refusal had come through an SSH tunnel, and named the socket of an unrelated local process.
         Files.writeString(state.resolve("admin-lb/address"), "127.0.0.1:1");
         assertThat(who(client).status()).isEqualTo(401);
+        assertThat(client.get("/api/v1/owner", PATIENCE).status()).isEqualTo(403);
     }
 
     /** Runs Python as the user nobody, and keeps its sockets open. */
