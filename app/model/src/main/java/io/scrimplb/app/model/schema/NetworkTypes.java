@@ -23,6 +23,10 @@ public final class NetworkTypes {
     private static final Pattern RANGE = Pattern.compile("([0-9]{1,5}) ?- ?([0-9]{1,5})");
     private static final String LABEL = "[a-z0-9_](?:[a-z0-9_-]{0,61}[a-z0-9_])?";
     private static final Pattern HOST = Pattern.compile(LABEL + "(?:\\." + LABEL + ")*");
+
+    /** Clients take such a host for an IPv4 address, and rewrite or reject it unless it is in the usual notation. */
+    private static final Pattern NUMERIC_HOST = Pattern.compile("(?:(?:\\*|[0-9]+|0x[0-9a-f]+)(?:\\.|$))+");
+
     private static final List<String> RESOLVERS =
             List.of("auto", "ipv4", "ipv6", "interface:NAME", "static:ADDR", "ec2", "dummy");
 
@@ -84,7 +88,15 @@ public final class NetworkTypes {
     /** A host that clients can request: a {@link #DOMAIN} or an IP address, which is normalized as in a URL. */
     public static final ScalarType<String> DOMAIN_OR_ADDRESS = new ScalarType<>("domain", text -> {
         Optional<InetAddress> address = text.contains(":") && !text.contains("%") ? literal(text) : Optional.empty();
-        return address.isPresent() ? IpLiteral.toHost(address.get()) : domain(text);
+        if (address.isPresent()) {
+            return IpLiteral.toHost(address.get());
+        }
+        String host = domain(text);
+        if (NUMERIC_HOST.matcher(host).matches() && literal(host).isEmpty()) {
+            throw new BadValueException("must be a domain or an IP address, not " + QuotedText.quote(text)
+                    + "; an IPv4 address has four numbers from 0 to 255 without leading zeros, such as 203.0.113.7");
+        }
+        return host;
     });
 
     /** A domain name without a wildcard. */

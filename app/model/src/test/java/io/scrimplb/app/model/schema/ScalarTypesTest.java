@@ -99,4 +99,16 @@ class ScalarTypesTest {
         assertThat(Suggestion.closest(given, List.of("push-period", "listen-port", "port", "lb")))
                 .isEmpty();
     }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"203.0.113.007", "203.0.113.07.", "203.0.113.256", "203.0.113", "1.2.3.4.5", "8080", "0XCB.0.113.7", "*.0.113.7"})
+    void refusesNumericHostsThatAreNotPlainAddresses(String text) {
+        assertThatThrownBy(() -> NetworkTypes.DOMAIN_OR_ADDRESS.parse(text)).hasMessageContaining("without leading zeros");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"203.0.113.7", "007.example", "203.0.113.007.example.com", "0xcafe.de"})
+    void acceptsAddressesAndDomainsWithNumericLabels(String text) throws Exception {
+        assertThat(NetworkTypes.DOMAIN_OR_ADDRESS.parse(text)).isEqualTo(text);
+    }
 }
