@@ -501,9 +501,8 @@ public final class TcpSession extends SweepableHandler implements ByteRelay.Even
                 to.counters().failed(loop.index());
             }
         }
-        // For a TCP connection, this cause means that no application has the requested server name or port.
         RequestSeverity severity =
-                cause == ErrorCause.NO_APPLICATIONS ? RequestSeverity.UNROUTED : RequestSeverity.of(0, cause, false);
+                RequestSeverity.of(0, cause, false);
         AccessLog receiver = context.accessLog().receiver(to == null ? null : to.name(), severity, true);
         if (receiver != null && client != null) {
             InetSocketAddress from = ClientAddresses.of(client).client();

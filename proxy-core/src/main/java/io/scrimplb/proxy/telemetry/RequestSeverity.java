@@ -26,7 +26,8 @@ public enum RequestSeverity {
      * @param slow whether the request took much longer than usual
      */
     public static RequestSeverity of(int status, @Nullable ErrorCause error, boolean slow) {
-        if (error == ErrorCause.UNKNOWN_HOST) {
+        // A TCP connection has no status, and ends with NO_APPLICATIONS if its server name or port is unknown.
+        if (error == ErrorCause.UNKNOWN_HOST || (status == 0 && error == ErrorCause.NO_APPLICATIONS)) {
             return UNROUTED;
         }
         if (status >= SERVER_ERROR || (error != null && !error.isByClient())) {

@@ -153,8 +153,8 @@ public final class LogsCommand {
         warn(
                 unanswered.isEmpty()
                         ? ""
-                        : "requests handled by " + unanswered.get(0)
-                                + " are missing, because that load balancer is not responding");
+                        : "requests handled by " + String.join(", ", unanswered)
+                                + " are missing; check that every load balancer is responding and runs the same version");
         List<RequestEntry> fresh = new ArrayList<>();
         for (RequestEntry request : answer.log()) {
             // Skip requests that were already printed. The key includes the time, because a load balancer reuses serial

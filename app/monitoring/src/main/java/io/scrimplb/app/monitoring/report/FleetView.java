@@ -211,6 +211,9 @@ public final class FleetView implements Feature {
         Instant now = Instant.now().truncatedTo(ChronoUnit.MILLIS);
         List<Member> members = peers.view().map(PeerView::others).orElse(List.of());
         Map<String, ArrayNode> answers = askAll(part, part == FleetPart.EVENTS ? EventMerge.from(argument) : argument);
+        if (part == FleetPart.LOG) {
+            applyScope(LogQuery.parse(argument), answers);
+        }
         List<Member> silent = members.stream()
                 .filter(member -> !answers.containsKey(member.id()))
                 .toList();
@@ -250,6 +253,27 @@ public final class FleetView implements Feature {
             default -> union(byName, list);
         }
         return merged;
+    }
+
+    /**
+     * Filters the logs of older load balancers, which ignore the scope of a query. If unwanted requests may have
+     * displaced wanted ones, the response is removed, so that the result reports that load balancer as missing.
+     */
+    private static void applyScope(LogQuery query, Map<String, ArrayNode> answers) {
+        if (query.scope() == LogQuery.Scope.ALL) {
+            return;
+        }
+        Map.copyOf(answers).forEach((id, entries) -> {
+            if (id.isEmpty()) {
+                return;
+            }
+            ArrayNode wanted = Entries.write(Entries.read(entries, RequestEntry.class).stream().filter(request -> request.isIn(query.scope())));
+            if (wanted.size() < entries.size() && entries.size() >= query.limit()) {
+                answers.remove(id);
+            } else {
+                answers.put(id, wanted);
+            }
+        });
     }
 
     /** Returns the load balancer names, keyed by member ID. The local load balancer has the empty key. */

@@ -1,5 +1,11 @@
 package io.scrimplb.app.monitoring.report;
 
+import org.jspecify.annotations.Nullable;
+import java.util.stream.Stream;
+import java.util.concurrent.CompletableFuture;
+import io.scrimplb.membership.Role;
+import io.scrimplb.membership.Member;
+import io.scrimplb.app.core.peers.Peers;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -239,6 +245,36 @@ final class FleetViewTest {
         assertThat(read("lb-a", FleetPart.REQUESTS, "").findValues("client"))
                 .as("for viewers")
                 .isEmpty();
+    }
+
+    @Test
+    void answersTheLogQueryOfAnOlderVersion() {
+        fail("lb-b", 1_000);
+
+        assertThat(read("lb-a", FleetPart.LOG, "true 9 0 0  true blog").path("log")).hasSize(1);
+        assertThat(read("lb-a", FleetPart.LOG, "false 9 0 0  true blog").path("log")).hasSize(1);
+    }
+
+    @Test
+    void filtersTheLogOfAnOlderVersionAndSaysWhenRequestsMayBeMissing() {
+        Peers older = new Peers();
+        older.answerLater(FleetRequest.QUESTION, Runnable::run, (from, request) -> CompletableFuture.completedFuture(
+                Entries.write(Stream.of(logged(200, null), logged(500, null), logged(404, "unknown-host"), logged(0, "no-applications")))));
+        network.join(new Member("id-old", "old", Role.LOAD_BALANCER, InetSocketAddress.createUnresolved("old", 9999)), older);
+
+        assertThat(log(LogQuery.Scope.FAILED, 5).findValuesAsText("status")).containsExactly("500");
+        assertThat(log(LogQuery.Scope.UNROUTED, 5).findValuesAsText("status")).containsExactly("404", "0");
+        assertThat(log(LogQuery.Scope.FAILED, 5).path("unanswered")).isEmpty();
+        assertThat(log(LogQuery.Scope.ALL, 4).path("unanswered")).isEmpty();
+        assertThat(log(LogQuery.Scope.FAILED, 4).path("unanswered")).hasSize(1);
+    }
+
+    private JsonNode log(LogQuery.Scope scope, int limit) {
+        return read("lb-a", FleetPart.LOG, new LogQuery("", scope, limit, 0, 0, "", true).encode());
+    }
+
+    private static RequestEntry logged(int status, @Nullable String error) {
+        return new RequestEntry(LONG_AGO.toString(), null, "GET", "/", status, 0, null, null, null, error, null, false, 1L, 0L, null, "");
     }
 
     private void fail(String balancer, long atMillis) {
