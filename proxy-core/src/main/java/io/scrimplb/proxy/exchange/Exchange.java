@@ -990,7 +990,9 @@ public final class Exchange {
         }
         boolean byClient = reply.cause() == ErrorCause.CLIENT_TIMEOUT || reply.cause() == ErrorCause.BANNED;
         ClientStream to = client();
-        end(byClient ? reply.cause() : ErrorCause.RESPONSE_CUT);
+        // RESPONSE_CUT counts against the endpoint's health, so a client must not be able to cause it.
+        boolean badBody = reply.cause() == ErrorCause.BAD_REQUEST || reply.cause() == ErrorCause.BODY_TOO_LARGE;
+        end(byClient || badBody ? reply.cause() : ErrorCause.RESPONSE_CUT);
         to.cut(byClient);
     }
 

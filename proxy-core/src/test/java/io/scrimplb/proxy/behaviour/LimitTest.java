@@ -200,4 +200,23 @@ class LimitTest {
 
         assertThat(client.fetch("a.test", "/").status()).as("another request").isEqualTo(200);
     }
+
+    /** It is too late for a 400, and the endpoint would otherwise keep waiting for the rest of the body. */
+    @Test
+    void aMalformedChunkDuringTheResponseAbortsItAndCountsAsTheClientsError() throws Exception {
+        HttpEndpoint streaming = proxy.with(HttpEndpoint.start(exchange -> {
+            exchange.raw("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n");
+            exchange.body().readAllBytes();
+        }));
+        proxy.start(SpecBuilder.webTo(streaming.address()));
+        RawClient client = proxy.client();
+        client.head("POST / HTTP/1.1", "Host: a.test", "Transfer-Encoding: chunked");
+        client.responseHead();
+
+        client.send("not a chunk\r\n");
+
+        assertThat(client.untilClosed()).isEmpty();
+        assertThat(errors(ErrorCause.RESPONSE_CUT)).isZero();
+        assertThat(errors(ErrorCause.BAD_REQUEST)).isOne();
+    }
 }
