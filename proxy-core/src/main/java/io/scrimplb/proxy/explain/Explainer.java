@@ -160,7 +160,7 @@ public final class Explainer {
         CompiledListener listener = snapshot.http(open.handle());
         if (listener != null) {
             steps.routes(
-                    listener.routes().list(head.text(head.hostStart, head.hostEnd)),
+                    listener.routes().list(head.host()),
                     head.path().decodedText(),
                     route);
         }

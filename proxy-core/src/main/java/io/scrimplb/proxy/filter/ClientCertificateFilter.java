@@ -52,7 +52,7 @@ final class ClientCertificateFilter implements RequestFilter {
         }
         RequestHead head = request.head();
         ClientCertificate shown = request.clientCertificate();
-        if (shown == null || !shown.isFor(head.text(head.hostStart, head.hostEnd))) {
+        if (shown == null || !shown.isFor(head.host())) {
             // The TLS handshake did not ask for a certificate for this host: the connection was opened for another
             // host, or before this filter existed. Send a 421, so that the client retries on a new connection.
             request.retireConnection();

@@ -155,7 +155,7 @@ final class ConditionMatcher {
      */
     @Nullable
     String mismatch(RequestHead head, InetAddress client, boolean trusted, RequestPath path) {
-        if (!condition.domains().isEmpty() && !fitsHost(head.text(head.hostStart, head.hostEnd))) {
+        if (!condition.domains().isEmpty() && !fitsHost(head.host())) {
             return "domains";
         }
         if (!condition.methods().isEmpty() && !fitsMethod(head.text(0, head.methodEnd))) {

@@ -35,7 +35,7 @@ public final class MisdirectedFilter implements RequestFilter {
         }
         boolean passed = passedThrough != null
                 && request.secure()
-                && passedThrough.test(head.text(head.hostStart, head.hostEnd));
+                && passedThrough.test(head.host());
         return passed ? LocalReply.MISDIRECTED : null;
     }
 }

@@ -31,7 +31,7 @@ public abstract class ParsedRequest implements FilteredRequest {
     public static RequestInfo copyOf(RequestHead head, InetAddress client, boolean secure) {
         return new RequestInfo(
                 head.text(0, head.methodEnd),
-                head.text(head.hostStart, head.hostEnd).toLowerCase(Locale.ROOT),
+                head.host().toLowerCase(Locale.ROOT),
                 head.text(head.pathStart, head.targetEnd),
                 head.path().decodedText(),
                 new HeaderList(head.lines),

@@ -137,7 +137,7 @@ public final class ValueTemplate {
     private static String value(String placeholder, RequestHead head, InetAddress client, String user) {
         return switch (placeholder) {
             case CLIENT -> client.getHostAddress().split("%", 2)[0];
-            case HOST -> text(head, head.hostStart, head.hostEnd);
+            case HOST -> head.host();
             case USER -> user;
             case PATH -> path(head);
             default -> text(head, head.pathEnd, head.targetEnd);

@@ -1,5 +1,9 @@
 package io.scrimplb.proxy.http;
 
+import io.netty.util.NetUtil;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+
 /**
  * Validates {@code host[:port]} strings (RFC 3986, 3.2.2 and 3.2.3). The rules are strict, because applications often
  * trust the host when building links and cache keys.
@@ -38,6 +42,17 @@ public final class HostSyntax {
             port = port * 10 + (b[i] - '0');
         }
         return port <= MAX_PORT;
+    }
+
+    /** Converts an IPv6 address in brackets to canonical form (RFC 5952, 4). An IPv4-mapped address becomes IPv4. */
+    static String canonicalAddress(String literal) {
+        try {
+            // The brackets prevent a DNS lookup.
+            String text = NetUtil.toAddressString(InetAddress.getByName(literal));
+            return text.contains(":") ? "[" + text + "]" : text;
+        } catch (UnknownHostException unreadable) {
+            return literal;
+        }
     }
 
     /** Returns the default port of a scheme (RFC 9110, 4.2). */

@@ -53,7 +53,7 @@ public final class RequestHead {
 
     /**
      * Start index of the host name. Equals {@code hostEnd} if the request has no host. The port is not part of the
-     * name.
+     * name. This is the client's spelling; use {@link #host()} for comparisons.
      */
     public int hostStart;
 
@@ -103,6 +103,9 @@ public final class RequestHead {
     public boolean endsStream;
 
     private int length;
+
+    /** The canonical form of the host if the client sent an IPv6 address, otherwise null. */
+    private byte @Nullable [] canonicalAddress;
 
     /** Null until {@link #path()} is called. */
     private @Nullable RequestPath path;
@@ -243,6 +246,7 @@ public final class RequestHead {
         int hosts = 0;
         hostStart = 0;
         hostEnd = 0;
+        canonicalAddress = null;
         authorityStart = 0;
         authorityEnd = 0;
         for (int i = 0; i < lines.count; i++) {
@@ -251,7 +255,7 @@ public final class RequestHead {
             switch (lines.kind[i]) {
                 case HeaderField.HOST -> {
                     hosts++;
-                    if (!host(from, to)) {
+                    if (!parseHost(from, to)) {
                         return BAD_HOST;
                     }
                 }
@@ -337,7 +341,7 @@ public final class RequestHead {
         }
         int statedFrom = authorityStart;
         int statedTo = authorityEnd;
-        if (!host(from, at)) {
+        if (!parseHost(from, at)) {
             return BAD_TARGET;
         }
         // Reject the request if the host in its target differs from the Host header. The target takes priority (RFC
@@ -406,7 +410,7 @@ public final class RequestHead {
     }
 
     /** Parses {@code host[:port]}; false if it is invalid. */
-    private boolean host(int from, int to) {
+    private boolean parseHost(int from, int to) {
         int end = HostSyntax.hostEnd(bytes, from, to);
         if (end < 0 || !HostSyntax.isPort(bytes, end, to)) {
             return false;
@@ -416,7 +420,29 @@ public final class RequestHead {
         hostStart = from;
         // A trailing dot does not change the host.
         hostEnd = bytes[end - 1] == '.' ? end - 1 : end;
+        canonicalAddress = bytes[from] == '[' ? HostSyntax.canonicalAddress(text(from, end)).getBytes(StandardCharsets.US_ASCII) : null;
         return true;
+    }
+
+    /**
+     * Returns the host without its port. An IPv6 address is in canonical form, so that routes and access rules apply to
+     * every spelling of it.
+     */
+    public String host() {
+        return new String(hostBytes(), hostOffset(), hostLength(), StandardCharsets.ISO_8859_1);
+    }
+
+    /** Returns the array that contains {@link #host()} at {@link #hostOffset}, without allocating. */
+    public byte[] hostBytes() {
+        return canonicalAddress == null ? bytes : canonicalAddress;
+    }
+
+    public int hostOffset() {
+        return canonicalAddress == null ? hostStart : 0;
+    }
+
+    public int hostLength() {
+        return canonicalAddress == null ? hostEnd - hostStart : canonicalAddress.length;
     }
 
     public boolean hasBody() {

@@ -179,7 +179,7 @@ public final class RouteTable {
     }
 
     private @Nullable Route match(RequestHead head, byte[] path, int from, int to, Predicate<Route> ignoresCase) {
-        return match(head.bytes, head.hostStart, head.hostEnd - head.hostStart, path, from, to - from, ignoresCase);
+        return match(head.hostBytes(), head.hostOffset(), head.hostLength(), path, from, to - from, ignoresCase);
     }
 
     /**
@@ -216,7 +216,7 @@ public final class RouteTable {
             beginning[i] = Ascii.lower(beginning[i]);
         }
         int reach = 0;
-        for (PathIndex paths : fitting(head.bytes, head.hostStart, head.hostEnd - head.hostStart)) {
+        for (PathIndex paths : fitting(head.hostBytes(), head.hostOffset(), head.hostLength())) {
             reach = Math.max(reach, paths.reach(beginning));
             if (paths.rewriteReach() >= path.beginning().length()) {
                 reach = Math.max(reach, paths.rewriteReach());
@@ -228,7 +228,7 @@ public final class RouteTable {
     /** Returns the byte length of the longest prefix that a rewrite can add or remove on the request's host. */
     public int rewriteReach(RequestHead head) {
         int reach = 0;
-        for (PathIndex paths : fitting(head.bytes, head.hostStart, head.hostEnd - head.hostStart)) {
+        for (PathIndex paths : fitting(head.hostBytes(), head.hostOffset(), head.hostLength())) {
             reach = Math.max(reach, paths.rewriteReach());
         }
         return reach;
@@ -269,7 +269,7 @@ public final class RouteTable {
      * path. Allocates nothing.
      */
     public boolean isDivided(RequestHead head) {
-        PathIndex closest = hosts.closest(head.bytes, head.hostStart, head.hostEnd - head.hostStart);
+        PathIndex closest = hosts.closest(head.hostBytes(), head.hostOffset(), head.hostLength());
         PathIndex paths = closest == null ? anyHost : closest;
         return paths != null && (paths.size() > 1 || paths.match(ROOT, 0, ROOT.length) == null);
     }
@@ -301,7 +301,7 @@ public final class RouteTable {
 
     /** Returns whether any route reachable for the request's host satisfies the predicate. */
     public boolean anyRoute(RequestHead head, Predicate<Route> test) {
-        return anyRoute(fitting(head.bytes, head.hostStart, head.hostEnd - head.hostStart), test);
+        return anyRoute(fitting(head.hostBytes(), head.hostOffset(), head.hostLength()), test);
     }
 
     private static boolean anyRoute(List<PathIndex> closestFirst, Predicate<Route> test) {

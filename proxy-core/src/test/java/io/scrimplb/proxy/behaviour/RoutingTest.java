@@ -353,4 +353,20 @@ class RoutingTest {
         assertThat(client.get("c.test", "/").status()).isEqualTo(404);
         assertThat(client.get("a.test", "/").text()).isEqualTo("a");
     }
+
+    @ParameterizedTest
+    @CsvSource({
+        "[2001:db8::1], [2001:0DB8:0:0:0:0:0:0001]:80",
+        "[2001:db8::1:0:0:1], [2001:db8:0:0:1::1]",
+        "[2001:db8:0:1:1:1:1:1], [2001:db8::1:1:1:1:1]",
+        "[64:ff9b::c000:201], [64:ff9b::192.0.2.1]",
+        "192.0.2.1, [::ffff:192.0.2.1]",
+    })
+    void everySpellingOfAnIpv6AddressHasTheSameRoute(String canonical, String spelling) throws IOException {
+        route("*", "/", "default").route(canonical, "/", "address");
+        proxy.start(spec);
+
+        assertThat(answer(spelling, "/")).isEqualTo("address");
+        assertThat(answer("other.test", "/")).isEqualTo("default");
+    }
 }

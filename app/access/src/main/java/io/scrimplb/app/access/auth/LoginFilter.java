@@ -42,7 +42,7 @@ record LoginFilter(AuthSpec rule, LoginConfig config, Login login) implements Re
 
     static boolean covers(LoginConfig config, FilteredRequest request) {
         RequestHead head = ParsedRequest.of(request).head();
-        return config.covers(head.text(head.hostStart, head.hostEnd).toLowerCase(Locale.ROOT));
+        return config.covers(head.host().toLowerCase(Locale.ROOT));
     }
 
     /**

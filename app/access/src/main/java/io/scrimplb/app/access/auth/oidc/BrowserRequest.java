@@ -45,7 +45,7 @@ public final class BrowserRequest {
     BrowserRequest(RequestHead head, boolean secure) {
         this.head = head;
         this.secure = secure;
-        this.host = head.text(head.hostStart, head.hostEnd).toLowerCase(Locale.ROOT);
+        this.host = head.host().toLowerCase(Locale.ROOT);
     }
 
     boolean secure() {
