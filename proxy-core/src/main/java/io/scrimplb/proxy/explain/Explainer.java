@@ -159,10 +159,7 @@ public final class Explainer {
         LocalReply reply = preview.reply();
         CompiledListener listener = snapshot.http(open.handle());
         if (listener != null) {
-            steps.routes(
-                    listener.routes().list(head.host()),
-                    head.path().decodedText(),
-                    route);
+            steps.routes(listener.routes().list(head.host()), head.path().decodedText(), route);
         }
         if (reply != null) {
             steps.end(reply);

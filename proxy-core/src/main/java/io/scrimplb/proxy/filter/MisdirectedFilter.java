@@ -33,9 +33,7 @@ public final class MisdirectedFilter implements RequestFilter {
         if (head.absoluteTarget && !request.trusted() && head.httpsTarget != request.secure()) {
             return LocalReply.MISDIRECTED;
         }
-        boolean passed = passedThrough != null
-                && request.secure()
-                && passedThrough.test(head.host());
+        boolean passed = passedThrough != null && request.secure() && passedThrough.test(head.host());
         return passed ? LocalReply.MISDIRECTED : null;
     }
 }

@@ -420,7 +420,9 @@ public final class RequestHead {
         hostStart = from;
         // A trailing dot does not change the host.
         hostEnd = bytes[end - 1] == '.' ? end - 1 : end;
-        canonicalAddress = bytes[from] == '[' ? HostSyntax.canonicalAddress(text(from, end)).getBytes(StandardCharsets.US_ASCII) : null;
+        canonicalAddress = bytes[from] == '['
+                ? HostSyntax.canonicalAddress(text(from, end)).getBytes(StandardCharsets.US_ASCII)
+                : null;
         return true;
     }
 

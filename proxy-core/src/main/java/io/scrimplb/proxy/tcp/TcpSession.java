@@ -501,8 +501,7 @@ public final class TcpSession extends SweepableHandler implements ByteRelay.Even
                 to.counters().failed(loop.index());
             }
         }
-        RequestSeverity severity =
-                RequestSeverity.of(0, cause, false);
+        RequestSeverity severity = RequestSeverity.of(0, cause, false);
         AccessLog receiver = context.accessLog().receiver(to == null ? null : to.name(), severity, true);
         if (receiver != null && client != null) {
             InetSocketAddress from = ClientAddresses.of(client).client();

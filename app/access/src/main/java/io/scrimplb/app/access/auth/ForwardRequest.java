@@ -70,8 +70,7 @@ record ForwardRequest(String method, String scheme, String authority, String tar
         return new ForwardRequest(
                 head.text(0, head.methodEnd),
                 request.isHttps() ? "https" : "http",
-                head.host().toLowerCase(Locale.ROOT)
-                        + port.substring(port.startsWith(".") ? 1 : 0),
+                head.host().toLowerCase(Locale.ROOT) + port.substring(port.startsWith(".") ? 1 : 0),
                 target.startsWith("/") ? target : target.startsWith("?") ? "/" + target : "/",
                 passed);
     }

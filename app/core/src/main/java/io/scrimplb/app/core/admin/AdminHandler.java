@@ -134,17 +134,19 @@ final class AdminHandler {
         URI query = everybody ? NO_QUERY : target;
         return new Admission(
                 reads ? 0 : everybody ? MAX_PUBLIC_BODY_BYTES : AdminConnection.MAX_BODY_BYTES,
-                body -> offerSocket(caller, page.responder()
-                        .answer(new AdminRequest(
-                                method,
-                                path,
-                                match.get().variables(),
-                                parameters(query),
-                                ifMatch,
-                                body,
-                                client,
-                                caller,
-                                headers))));
+                body -> offerSocket(
+                        caller,
+                        page.responder()
+                                .answer(new AdminRequest(
+                                        method,
+                                        path,
+                                        match.get().variables(),
+                                        parameters(query),
+                                        ifMatch,
+                                        body,
+                                        client,
+                                        caller,
+                                        headers))));
     }
 
     /**

@@ -240,9 +240,9 @@ public final class AdminClient {
             }
             byte[] response = readAll(channel, deadline);
             Reply reply = parse(response);
-            boolean refused = reply.status() == HttpURLConnection.HTTP_UNAUTHORIZED || reply.status() == HttpURLConnection.HTTP_FORBIDDEN;
-Optional<AdminClient> socket = refused
-                            && channel.getRemoteAddress() instanceof InetSocketAddress asked
+            boolean refused = reply.status() == HttpURLConnection.HTTP_UNAUTHORIZED
+                    || reply.status() == HttpURLConnection.HTTP_FORBIDDEN;
+            Optional<AdminClient> socket = refused && channel.getRemoteAddress() instanceof InetSocketAddress asked
                     ? socketNamedIn(response, asked)
                     : Optional.empty();
             return socket.isPresent() ? socket.get().send(method, target, json, limit) : reply;

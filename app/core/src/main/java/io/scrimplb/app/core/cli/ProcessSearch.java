@@ -34,7 +34,7 @@ public final class ProcessSearch {
     /** The hint shown when no process is found. */
     public static final String ADVICE =
             "run this command on the machine where Scrimp LB runs (as the same user or with sudo, and with the same"
- + " -c FILE), or"
+                    + " -c FILE), or"
                     + " specify the address with --admin-address";
 
     /** The state directory of a backend installed from the Debian package. */

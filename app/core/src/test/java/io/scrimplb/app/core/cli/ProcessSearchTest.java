@@ -70,7 +70,11 @@ class ProcessSearchTest {
     /** Starts a process that tells its name to operators. */
     private AdminAddress start(String name, Role role, LoadedConfig config) throws Exception {
         Resource who = new Resource("POST", "/api/v1/who", Access.OPERATE, request -> Reply.text(200, name));
-        Resource owner = new Resource("GET", "/api/v1/owner", Access.OPERATE, request -> Reply.text(request.caller().ownsProcess() ? 200 : 403, name));
+        Resource owner = new Resource(
+                "GET",
+                "/api/v1/owner",
+                Access.OPERATE,
+                request -> Reply.text(request.caller().ownsProcess() ? 200 : 403, name));
         AdminAddress admin = new AdminAddress(
                 config,
                 role,

@@ -119,8 +119,8 @@ public final class DnsSchema implements ConfigSection {
     static final Key<String> REGION = Key.of(
             "region",
             ScalarTypes.NAME,
-            "Region or data center of this load balancer, such as europe. The name servers send it the clients"
-                    + " that their 'client-networks' list under this name.");
+            "A name of your choice for this load balancer's location, such as europe. To direct nearby clients"
+                    + " to this load balancer, list their networks under the same name in 'client-networks'.");
     static final Key<Map<String, List<AddressRange>>> CLIENT_NETWORKS = Key.of(
             "client-networks",
             new MapType<>(

@@ -101,9 +101,20 @@ class ScalarTypesTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"203.0.113.007", "203.0.113.07.", "203.0.113.256", "203.0.113", "1.2.3.4.5", "8080", "0XCB.0.113.7", "*.0.113.7"})
+    @ValueSource(
+            strings = {
+                "203.0.113.007",
+                "203.0.113.07.",
+                "203.0.113.256",
+                "203.0.113",
+                "1.2.3.4.5",
+                "8080",
+                "0XCB.0.113.7",
+                "*.0.113.7"
+            })
     void refusesNumericHostsThatAreNotPlainAddresses(String text) {
-        assertThatThrownBy(() -> NetworkTypes.DOMAIN_OR_ADDRESS.parse(text)).hasMessageContaining("without leading zeros");
+        assertThatThrownBy(() -> NetworkTypes.DOMAIN_OR_ADDRESS.parse(text))
+                .hasMessageContaining("without leading zeros");
     }
 
     @ParameterizedTest

@@ -267,7 +267,8 @@ public final class FleetView implements Feature {
             if (id.isEmpty()) {
                 return;
             }
-            ArrayNode wanted = Entries.write(Entries.read(entries, RequestEntry.class).stream().filter(request -> request.isIn(query.scope())));
+            ArrayNode wanted = Entries.write(
+                    Entries.read(entries, RequestEntry.class).stream().filter(request -> request.isIn(query.scope())));
             if (wanted.size() < entries.size() && entries.size() >= query.limit()) {
                 answers.remove(id);
             } else {

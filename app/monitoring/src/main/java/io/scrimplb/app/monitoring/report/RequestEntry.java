@@ -1,12 +1,12 @@
 package io.scrimplb.app.monitoring.report;
 
-import java.util.Arrays;
-import io.scrimplb.proxy.telemetry.ErrorCause;
-import io.scrimplb.proxy.telemetry.RequestSeverity;
-import io.scrimplb.app.monitoring.accesslog.LogQuery;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonInclude.Include;
+import io.scrimplb.app.monitoring.accesslog.LogQuery;
 import io.scrimplb.app.monitoring.accesslog.SampledRequest;
+import io.scrimplb.proxy.telemetry.ErrorCause;
+import io.scrimplb.proxy.telemetry.RequestSeverity;
+import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,11 +44,16 @@ public record RequestEntry(
     }
 
     private RequestSeverity severity() {
-        ErrorCause cause = Arrays.stream(ErrorCause.values()).filter(known -> known.label().equals(error)).findFirst().orElse(null);
+        ErrorCause cause = Arrays.stream(ErrorCause.values())
+                .filter(known -> known.label().equals(error))
+                .findFirst()
+                .orElse(null);
         if (cause == null && error != null) {
             // Do not hide an error that only a newer version knows.
             return RequestSeverity.FAILED;
         }
-        return application == null && status != 0 ? RequestSeverity.withoutApplication(status, cause) : RequestSeverity.of(status, cause, slow);
+        return application == null && status != 0
+                ? RequestSeverity.withoutApplication(status, cause)
+                : RequestSeverity.of(status, cause, slow);
     }
 }

@@ -1,16 +1,11 @@
 package io.scrimplb.app.monitoring.report;
 
-import org.jspecify.annotations.Nullable;
-import java.util.stream.Stream;
-import java.util.concurrent.CompletableFuture;
-import io.scrimplb.membership.Role;
-import io.scrimplb.membership.Member;
-import io.scrimplb.app.core.peers.Peers;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.core.peers.Peers;
 import io.scrimplb.app.core.peers.SimulatedNetwork;
 import io.scrimplb.app.core.process.TestProblems;
 import io.scrimplb.app.model.problem.Problem;
@@ -20,6 +15,8 @@ import io.scrimplb.app.routing.EndpointProblems.Reason;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.EndpointStatus;
 import io.scrimplb.app.routing.registry.TestRoutes;
+import io.scrimplb.membership.Member;
+import io.scrimplb.membership.Role;
 import io.scrimplb.proxy.telemetry.AccessRecord;
 import io.scrimplb.proxy.telemetry.ApplicationCounters;
 import io.scrimplb.proxy.telemetry.EndpointCounters;
@@ -37,7 +34,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -251,16 +251,26 @@ final class FleetViewTest {
     void answersTheLogQueryOfAnOlderVersion() {
         fail("lb-b", 1_000);
 
-        assertThat(read("lb-a", FleetPart.LOG, "true 9 0 0  true blog").path("log")).hasSize(1);
-        assertThat(read("lb-a", FleetPart.LOG, "false 9 0 0  true blog").path("log")).hasSize(1);
+        assertThat(read("lb-a", FleetPart.LOG, "true 9 0 0  true blog").path("log"))
+                .hasSize(1);
+        assertThat(read("lb-a", FleetPart.LOG, "false 9 0 0  true blog").path("log"))
+                .hasSize(1);
     }
 
     @Test
     void filtersTheLogOfAnOlderVersionAndSaysWhenRequestsMayBeMissing() {
         Peers older = new Peers();
-        older.answerLater(FleetRequest.QUESTION, Runnable::run, (from, request) -> CompletableFuture.completedFuture(
-                Entries.write(Stream.of(logged(200, null), logged(500, null), logged(404, "unknown-host"), logged(0, "no-applications")))));
-        network.join(new Member("id-old", "old", Role.LOAD_BALANCER, InetSocketAddress.createUnresolved("old", 9999)), older);
+        older.answerLater(
+                FleetRequest.QUESTION,
+                Runnable::run,
+                (from, request) -> CompletableFuture.completedFuture(Entries.write(Stream.of(
+                        logged(200, null),
+                        logged(500, null),
+                        logged(404, "unknown-host"),
+                        logged(0, "no-applications")))));
+        network.join(
+                new Member("id-old", "old", Role.LOAD_BALANCER, InetSocketAddress.createUnresolved("old", 9999)),
+                older);
 
         assertThat(log(LogQuery.Scope.FAILED, 5).findValuesAsText("status")).containsExactly("500");
         assertThat(log(LogQuery.Scope.UNROUTED, 5).findValuesAsText("status")).containsExactly("404", "0");
@@ -274,7 +284,23 @@ final class FleetViewTest {
     }
 
     private static RequestEntry logged(int status, @Nullable String error) {
-        return new RequestEntry(LONG_AGO.toString(), null, "GET", "/", status, 0, null, null, null, error, null, false, 1L, 0L, null, "");
+        return new RequestEntry(
+                LONG_AGO.toString(),
+                null,
+                "GET",
+                "/",
+                status,
+                0,
+                null,
+                null,
+                null,
+                error,
+                null,
+                false,
+                1L,
+                0L,
+                null,
+                "");
     }
 
     private void fail(String balancer, long atMillis) {
