@@ -18,6 +18,7 @@ import io.scrimplb.proxy.telemetry.HandshakeResult;
 import io.scrimplb.proxy.tls.CertificateTable;
 import io.scrimplb.proxy.tls.ClientHello;
 import io.scrimplb.proxy.tls.ClientHelloReader;
+import io.scrimplb.proxy.tls.OnDemandCertificates;
 import io.scrimplb.proxy.tls.ServerCertificate;
 import io.scrimplb.proxy.tls.TlsContextFactory;
 import io.scrimplb.proxy.tls.TlsRecordDecoder;
@@ -29,6 +30,7 @@ import io.scrimplb.proxy.transport.SweepableHandler;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -178,12 +180,21 @@ final class ClientHelloHandler extends SweepableHandler {
         boolean asks = !challenge && routes != null && needsClientCertificate(routes, hello.serverName(), certificate);
         loop.memory().charge(Footprint.TLS + ClientHandshake.footprint(asks));
         TlsRecordDecoder records = new TlsRecordDecoder();
+        String host = Objects.requireNonNullElse(hello.serverName(), "");
+        OnDemandCertificates onDemand = certificate.onDemand(host);
         SslHandler engine;
         try {
-            engine = certificate.newHandler(ctx.alloc(), asks);
+            engine = onDemand == null
+                    ? certificate.newHandler(ctx.alloc(), asks)
+                    : onDemand.newHandler(host, ClientAddresses.clientKey(ctx.channel()), ctx.alloc(), asks);
         } catch (RuntimeException | Error e) {
             bytes.release();
             throw e;
+        }
+        if (engine == null) {
+            bytes.release();
+            refuse(ctx, HandshakeResult.NO_CERTIFICATE, UNRECOGNIZED_NAME);
+            return;
         }
         // Disable Netty's handshake timer. The event loop's periodic check enforces the timeout without needing a timer
         // per connection.

@@ -3,6 +3,8 @@ package io.scrimplb.proxy.spec;
 import java.security.PrivateKey;
 import java.security.cert.X509Certificate;
 import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
 
 /**
  * A server certificate for TLS listeners.
@@ -14,10 +16,18 @@ import java.util.List;
  * @param name a label for error messages and the status, such as the file path
  * @param chain the leaf certificate followed by any intermediates; must not be empty
  * @param key the RSA or EC private key, which is never displayed
+ * @param issuer for a wildcard that clients reject, such as {@code *.lan}, issues the certificate that is presented
+ *     instead for a host below the wildcard. It is called on event loops, must not block, and must use the same key
  */
-public record CertificateSpec(String name, List<X509Certificate> chain, PrivateKey key) {
+public record CertificateSpec(
+        String name, List<X509Certificate> chain, PrivateKey key, Optional<Function<String, CertificateSpec>> issuer) {
     public CertificateSpec {
         chain = List.copyOf(chain);
+    }
+
+    /** Creates a certificate that is presented as it is. */
+    public CertificateSpec(String name, List<X509Certificate> chain, PrivateKey key) {
+        this(name, chain, key, Optional.empty());
     }
 
     @Override

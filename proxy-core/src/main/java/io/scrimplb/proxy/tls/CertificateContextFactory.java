@@ -81,6 +81,18 @@ final class CertificateContextFactory {
         }
     }
 
+    /**
+     * Creates the context for a certificate that was issued on demand. May be called from any thread, and therefore does
+     * not use the shared session ticket keys.
+     */
+    SslContext onDemandContext(CertificateSpec certificate, List<String> spoken) {
+        try {
+            return build(builder(certificate, spoken).sessionCacheSize(OnDemandCertificates.MAX_SESSIONS));
+        } catch (SSLException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
     private SslContextBuilder builder(CertificateSpec certificate, List<String> spoken) {
         KeyManagerFactory keys = SingleKeyManager.factory(certificate);
         if (engine == TlsLibrary.OPENSSL) {

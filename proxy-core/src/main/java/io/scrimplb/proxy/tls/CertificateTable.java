@@ -2,6 +2,7 @@ package io.scrimplb.proxy.tls;
 
 import io.netty.util.NetUtil;
 import java.net.InetAddress;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -52,6 +53,9 @@ public final class CertificateTable {
     /** Wildcard certificates, keyed by the name without the leading {@code *.} prefix. */
     private final Map<String, Choice> wildcards = new HashMap<>();
 
+    /** The wildcards that issue certificates on demand. They serve hosts at any depth. */
+    private final List<ServerCertificate> issuing = new ArrayList<>();
+
     private final Map<InetAddress, Choice> byAddress = new HashMap<>();
 
     /** The certificates for clients that arrive through NAT, keyed by the length of an address in bytes. */
@@ -76,6 +80,9 @@ public final class CertificateTable {
         this.http2 = http2;
         Choice fallback = NONE;
         for (ServerCertificate certificate : certificates) {
+            if (certificate.spec().issuer().isPresent()) {
+                issuing.add(certificate);
+            }
             for (InetAddress address : certificate.addresses()) {
                 byAddress.put(address, byAddress.getOrDefault(address, NONE).with(certificate));
                 if (certificate.names().isEmpty()) {
@@ -131,6 +138,11 @@ public final class CertificateTable {
             }
             if (found != null) {
                 return found;
+            }
+            for (ServerCertificate wildcard : issuing) {
+                if (wildcard.onDemand(name) != null && wildcard.suits(hello)) {
+                    return wildcard;
+                }
             }
         } else if (local != null) {
             Choice translated = byFamily.getOrDefault(local.getAddress().length, NONE);

@@ -132,7 +132,10 @@ public final class CompiledTls {
                         CertificateValidator.names(spec.chain().get(0)),
                         kind,
                         context,
-                        () -> contexts.askingContext(spec, protocols));
+                        () -> contexts.askingContext(spec, protocols),
+                        spec.issuer().isPresent()
+                                ? new OnDemandCertificates(spec.issuer().get(), contexts, protocols, System::nanoTime)
+                                : null);
             } catch (SSLException | IllegalArgumentException e) {
                 fault = "TLS cannot use it: " + e.getMessage();
             }

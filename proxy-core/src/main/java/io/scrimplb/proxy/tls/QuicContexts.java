@@ -3,6 +3,7 @@ package io.scrimplb.proxy.tls;
 import io.netty.handler.codec.quic.BoringSSLContextOption;
 import io.netty.handler.codec.quic.QuicSslContext;
 import io.netty.handler.codec.quic.QuicSslContextBuilder;
+import io.scrimplb.proxy.spec.CertificateSpec;
 import java.net.InetAddress;
 import java.util.Map;
 import java.util.Objects;
@@ -64,7 +65,11 @@ public final class QuicContexts {
         // The choice of certificate depends on the algorithms in the ClientHello, which Netty does not expose for QUIC.
         // Assume those of a typical browser. That is safe, because every QUIC client supports EC certificates.
         ServerCertificate certificate = table.find(ClientHello.ofBrowser(host), local);
-        return certificate == null ? null : context(table, certificate);
+        if (certificate == null) {
+            return null;
+        }
+        OnDemandCertificates onDemand = certificate.onDemand(host);
+        return onDemand == null ? context(table, certificate) : onDemand.quicContext(host);
     }
 
     private QuicSslContext context(CertificateTable table, ServerCertificate certificate) {
@@ -77,15 +82,17 @@ public final class QuicContexts {
     }
 
     private QuicSslContext create(ServerCertificate certificate) {
-        return QuicSslContextBuilder.forServer(SingleKeyManager.factory(certificate.spec()), null)
+        return builder(certificate.spec()).sni(sent -> named(sent, certificate)).build();
+    }
+
+    static QuicSslContextBuilder builder(CertificateSpec certificate) {
+        return QuicSslContextBuilder.forServer(SingleKeyManager.factory(certificate), null)
                 .trustManager(new CertificateContextFactory.DeferredTrust())
                 .applicationProtocols(HTTP_3)
                 .option(BoringSSLContextOption.GROUPS, TlsParameters.GROUPS)
                 .earlyData(false)
                 .sessionCacheSize(CertificateContextFactory.MAX_SESSIONS)
-                .sessionTimeout(TicketKeys.ROTATION.toSeconds())
-                .sni(sent -> named(sent, certificate))
-                .build();
+                .sessionTimeout(TicketKeys.ROTATION.toSeconds());
     }
 
     /**

@@ -25,15 +25,21 @@ public final class ServerCertificate {
     private final KeyKind kind;
     private final SslContext context;
     private final Supplier<SslContext> askingFactory;
+    private final @Nullable OnDemandCertificates onDemand;
     private final AtomicReference<@Nullable SslContext> asking = new AtomicReference<>();
 
-    /** @param askingFactory lazily creates the TLS context for handshakes that request a client certificate */
+    /**
+     * @param askingFactory lazily creates the TLS context for handshakes that request a client certificate
+     * @param onDemand the certificates that are presented instead of this wildcard, or null if the spec has no issuer
+     */
     ServerCertificate(
             CertificateSpec spec,
             Set<String> names,
             KeyKind kind,
             SslContext context,
-            Supplier<SslContext> askingFactory) {
+            Supplier<SslContext> askingFactory,
+            @Nullable OnDemandCertificates onDemand) {
+        this.onDemand = onDemand;
         this.askingFactory = askingFactory;
         this.spec = spec;
         this.names = names;
@@ -62,7 +68,21 @@ public final class ServerCertificate {
         InetAddress address = NetUtil.createInetAddressFromIpAddressString(host);
         return name == null
                 ? address != null && addresses.contains(address)
-                : names.contains(name) || names.contains("*" + name.substring(Math.max(0, name.indexOf('.'))));
+                : names.contains(name)
+                        || onDemand(name) != null
+                        || names.contains("*" + name.substring(Math.max(0, name.indexOf('.'))));
+    }
+
+    /** Returns the source of the host's own certificate, or null if none is issued on demand for this host. */
+    public @Nullable OnDemandCertificates onDemand(String host) {
+        if (onDemand != null) {
+            for (String name : names) {
+                if (name.startsWith("*.") && host.endsWith(name.substring(1))) {
+                    return onDemand;
+                }
+            }
+        }
+        return null;
     }
 
     CertificateSpec spec() {
@@ -117,5 +137,8 @@ public final class ServerCertificate {
     void release() {
         ReferenceCountUtil.release(context);
         ReferenceCountUtil.release(asking.get());
+        if (onDemand != null) {
+            onDemand.release();
+        }
     }
 }

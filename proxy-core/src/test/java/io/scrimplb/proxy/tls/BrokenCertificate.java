@@ -25,7 +25,8 @@ public final class BrokenCertificate {
             }
         };
         return new CertificateTable(
-                List.of(new ServerCertificate(spec, Set.of(host), KeyKind.of(spec.key()), context, () -> context)),
+                List.of(new ServerCertificate(
+                        spec, Set.of(host), KeyKind.of(spec.key()), context, () -> context, null)),
                 Map.of(),
                 Map.of(),
                 true);

@@ -1,7 +1,6 @@
 package io.scrimplb.app.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.acme.order.Pebble;
@@ -43,7 +42,7 @@ class AcmeOptionsIT {
 
     @BeforeEach
     void startAuthority() throws Exception {
-        fabric = rig.closing(Fabric.createOrSkip());
+        fabric = rig.closing(Fabric.createOrSkip(Fabric.PUBLIC));
         fabric.host("lb", 1);
         fabric.host("outside", 9);
         pebble = rig.closing(Pebble.startOrSkip(
@@ -67,6 +66,7 @@ class AcmeOptionsIT {
         acme.put("email", "me@example.com")
                 .put("agree-to-terms", true)
                 .put("directory", pebble.directoryUrl().toString())
+                .put("private", true)
                 .put("ca", pebble.roots().toString());
         config.withObject("/load-balancer-config/access-log")
                 .put("target", "stdout")
@@ -123,9 +123,6 @@ class AcmeOptionsIT {
 
     @Test
     void aNameUsesTheConfiguredProfileAndAnAddressIsShortLived() throws Exception {
-        assumeTrue(
-                askPebble(pebble.directoryUrl().toString()).contains("profiles"),
-                "the Pebble on the PATH is too old to offer profiles");
         acme.put("profile", "monthly").put("check", false);
         start(NAME + "," + fabric.address(1));
 
@@ -144,6 +141,17 @@ class AcmeOptionsIT {
 
         acme.put("check", false);
         start(NAME).awaitLog(message);
+    }
+
+    @Test
+    void localNamesAndPrivateAddressesAreNotSentToAnUnknownAuthority() throws Exception {
+        acme.put("check", false).remove("private");
+        Scrimp balancer = start("nas.lan,10.0.0.5," + NAME);
+
+        balancer.awaitLog(NAME + " has a certificate");
+        assertThat(pebble.log()).contains(NAME).doesNotContain("nas.lan", "10.0.0.5");
+        assertThat(admin("/api/v1/status")).contains("acme-host-is-address");
+        balancer.awaitLog("local names use the root certificate");
     }
 
     @Test

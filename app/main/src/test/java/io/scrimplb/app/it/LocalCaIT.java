@@ -49,16 +49,29 @@ class LocalCaIT {
         List<String> home = fabric.on("home");
         Scrimp lb = rig.scrimp("lb", "-c", file).under(home).start();
         lb.awaitLog("load balancer ready");
-        succeed(rig.scrimp("add", "-c", file, "blog=3000,blog.localhost,localhost,nas.home.arpa,*.apps.lan")
+        String added = succeed(rig.scrimp(
+                        "add",
+                        "-c",
+                        file,
+                        "blog=3000,blog.localhost,localhost,nas.home.arpa,*.apps.lan,*.internal,*.localhost")
                 .under(home));
+        assertThat(added).containsOnlyOnce(acme ? "https://blog.localhost" : "run 'scrimp ca'");
         Files.writeString(root(), succeed(rig.scrimp("ca", "-c", file).under(home)));
 
-        for (String host : List.of("blog.localhost", "localhost", "nas.home.arpa", "any.apps.lan")) {
+        for (String host : List.of(
+                "blog.localhost",
+                "localhost",
+                "nas.home.arpa",
+                "any.apps.lan",
+                "any.internal",
+                "a.b.internal",
+                "any.localhost")) {
             assertThat(curl(home, "https://" + host)).as(host).endsWith("blog");
         }
         assertThat(curl(home, "https://blog.localhost")).doesNotContainIgnoringCase("strict-transport-security");
         assertThat(curl(home, "http://blog.localhost")).startsWith(acme ? "HTTP/1.1 301" : "HTTP/1.1 200");
         assertThat(succeed(rig.scrimp("add", "-c", file, "wiki=3000,wiki.lan").under(home)))
+                .doesNotContain("scrimp ca")
                 .contains("wiki is served at https://wiki.lan/" + (acme ? "\n" : ", http://wiki.lan/"));
         String status = succeed(rig.scrimp("status", "--json", "-c", file).under(home));
         assertThat(new ObjectMapper().readTree(status).get("problems")).isEmpty();
@@ -113,11 +126,12 @@ class LocalCaIT {
             ObjectNode own = config.putObject("load-balancer-config")
                     .put("state-dir", directory.resolve("state").toString());
             own.putObject("acme").put("email", "me@example.com").put("agree-to-terms", true);
+            own.put("http3", true);
             own.putArray("static-backends")
                     .addObject()
                     .put("name", "blog")
                     .put("listen-port", port)
-                    .put("domains", "blog.localhost")
+                    .putPOJO("domains", List.of("blog.localhost", "*.localhost", "*.home.arpa"))
                     .put("addresses", "127.0.0.1:" + blog.port());
         });
         Files.writeString(root(), command(balancer, "ca"));
@@ -132,9 +146,16 @@ class LocalCaIT {
                 Duration.ofSeconds(60),
                 Map.of("HOME", directory.toString()),
                 "--no-proxy-server",
+                "--origin-to-force-quic-on=quic.localhost:" + port,
                 "--host-resolver-rules=MAP * 127.0.0.1"));
         browser.open(url);
         assertThat(browser.text("body")).isEqualTo("blog");
+        for (String host : List.of("any.localhost", "any.home.arpa")) {
+            browser.open("https://" + host + ":" + port);
+            assertThat(browser.text("body")).as(host).isEqualTo("blog");
+        }
+        browser.open("https://quic.localhost:" + port);
+        assertThat(browser.text("body")).as("HTTP/3").isEqualTo("blog");
 
         Files.writeString(
                 directory.resolve("root.key"),

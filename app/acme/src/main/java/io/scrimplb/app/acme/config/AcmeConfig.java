@@ -15,6 +15,7 @@ import java.util.Optional;
  * @param directory the CA's directory URL; empty for Let's Encrypt
  * @param authorityRoots a PEM file with the roots used to verify the CA's TLS certificate; empty to use Java's trust
  *     store
+ * @param privateAuthority whether the CA is private; empty to decide by the host of its directory
  * @param dns the provider at which DNS-01 records are created
  * @param dnsHook a program that creates the DNS-01 records instead
  * @param check whether to verify before ordering that the name points to this load balancer
@@ -26,6 +27,7 @@ public record AcmeConfig(
         Optional<String> email,
         Optional<URI> directory,
         Optional<Path> authorityRoots,
+        Optional<Boolean> privateAuthority,
         Optional<ChallengeDns.Settings> dns,
         Optional<Path> dnsHook,
         Challenge challenge,
@@ -42,6 +44,7 @@ public record AcmeConfig(
     public static AcmeConfig of(LoadBalancerConfig config) {
         return config.section(AcmeConfig.class)
                 .orElse(new AcmeConfig(
+                        Optional.empty(),
                         Optional.empty(),
                         Optional.empty(),
                         Optional.empty(),

@@ -35,10 +35,13 @@ public final class AcmeSchema implements ConfigSection {
     private static final Key<URI> DIRECTORY =
             Key.of("directory", ScalarTypes.URL, "URL of the CA's ACME directory. Default: Let's Encrypt.");
     private static final Key<Path> CA = Key.of(
-            "ca",
-            ScalarTypes.FILE,
-            "PEM file with the root certificates of a private CA. Certificates for names such as"
-                    + " shop.internal are ordered only if this is set.");
+            "ca", ScalarTypes.FILE, "PEM file with the root certificates that verify the HTTPS connection to the CA.");
+    private static final Key<Boolean> PRIVATE = Key.of(
+            "private",
+            ScalarTypes.BOOLEAN,
+            "Whether the CA is your own, and may receive private addresses and local names such as shop.internal."
+                    + " Default: true only if the host in 'directory' is a local name, a name without dots or a"
+                    + " private address.");
     private static final Key<Provider> DNS_PROVIDER = DnsProviderSchema.providerKey(
             Provider.COMMAND,
             "DNS provider that hosts the zone. Choose 'built-in' if the load balancers are themselves"
@@ -104,7 +107,8 @@ public final class AcmeSchema implements ConfigSection {
 
     private static final Key<Values> ACME = Key.of(
             "acme",
-            ObjectType.optional(EMAIL, TERMS, DIRECTORY, CA, EAB, PROFILE, DNS, DNS_HOOK, CHALLENGE, CHECK, HTTP_PORT),
+            ObjectType.optional(
+                    EMAIL, TERMS, DIRECTORY, CA, PRIVATE, EAB, PROFILE, DNS, DNS_HOOK, CHALLENGE, CHECK, HTTP_PORT),
             "Orders certificates automatically, from Let's Encrypt by default. Changing these settings requires a"
                     + " restart.");
 
@@ -143,6 +147,12 @@ public final class AcmeSchema implements ConfigSection {
                     acme.origin(EAB),
                     acme.path(DIRECTORY),
                     "is required with 'eab'; set it to the ACME URL of the CA that gave you the credentials");
+        }
+        if (acme.is(PRIVATE, Boolean.TRUE::equals) && !acme.has(DIRECTORY)) {
+            problems.add(
+                    acme.origin(PRIVATE),
+                    acme.path(DIRECTORY),
+                    "is required with 'private'; set it to the ACME URL of your own CA");
         }
         if (acme.has(DNS) && acme.has(DNS_HOOK)) {
             problems.add(acme, DNS_HOOK, "cannot be used together with 'dns'; remove one of the two");
@@ -187,6 +197,7 @@ public final class AcmeSchema implements ConfigSection {
                 acme.find(EMAIL),
                 acme.find(DIRECTORY),
                 acme.find(CA),
+                acme.find(PRIVATE),
                 acme.find(DNS)
                         .map(dns -> new ChallengeDns.Settings(
                                 DnsProviderSchema.target(dns, DNS_PROVIDER), dns.find(DNS_ZONE), dns.need(RESOLVERS))),

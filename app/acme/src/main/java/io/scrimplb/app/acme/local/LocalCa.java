@@ -170,14 +170,6 @@ public final class LocalCa implements AutoCloseable {
         if (usable.size() > 1 && usable.get(1).state() == Root.State.PUBLISHED) {
             found.add(LocalCaProblem.LOCAL_CA_CONFLICT.of(usable.get(1).fingerprint()));
         }
-        List<String> tooBroad = wanted.stream()
-                .filter(host -> host.startsWith("*.") && host.lastIndexOf('.') == 1)
-                .sorted()
-                .toList();
-        if (!tooBroad.isEmpty()) {
-            found.add(LocalCaProblem.LOCAL_CA_WILDCARD_TOO_BROAD.of(
-                    String.join(", ", tooBroad), tooBroad.get(0).substring(2)));
-        }
         if (hosts.size() > MAX_HOSTS) {
             found.add(LocalCaProblem.LOCAL_CA_TOO_MANY_HOSTS.of(MAX_HOSTS, hosts.size()));
         }

@@ -18,11 +18,6 @@ public enum LocalCaProblem implements ProblemCode {
             "Load balancers created different roots while they were apart. They now use the oldest, so clients"
                     + " that trust only the root {fingerprint} refuse to connect.",
             "Run 'scrimp ca', and install the root that it prints on those clients.")),
-    LOCAL_CA_WILDCARD_TOO_BROAD(warning(
-            "certificates",
-            "HTTPS does not work for some local wildcards",
-            "Clients reject a certificate for {wildcards}, because a wildcard must be followed by at least two labels.",
-            "Add each host name to the application's domains, or use a wildcard such as *.apps.{domain}.")),
     LOCAL_CA_TOO_MANY_HOSTS(error(
             "certificates",
             "Some local names have no certificate",

@@ -20,6 +20,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import javax.security.auth.x500.X500Principal;
@@ -102,9 +103,16 @@ record Root(String certificate, String key, long createdMillis, State state) {
         value.sequence(purposes -> purposes.oid(SERVER_AUTHENTICATION));
     }
 
-    /** Issues a certificate for a host name or wildcard. */
+    /**
+     * Issues a certificate for a host name or wildcard. Clients reject a wildcard for a whole local domain, such as {@code
+     * *.lan}, so such a certificate comes with an issuer for the individual hosts. Their certificates have the wildcard's
+     * key and dates, and are discarded when it is renewed.
+     */
     CertificateSpec issue(String host, KeyPair pair, Instant now) {
-        CertificateSpec own = parse();
+        return issue(parse(), host, pair, now);
+    }
+
+    private static CertificateSpec issue(CertificateSpec own, String host, KeyPair pair, Instant now) {
         X509Certificate issuer = own.chain().get(0);
         byte[] issuerId = keyId(issuer.getPublicKey());
         byte[] names = SelfSignedCertificate.alternativeNames(host);
@@ -122,7 +130,12 @@ record Root(String certificate, String key, long createdMillis, State state) {
                 start,
                 start.plus(LIFETIME),
                 extensions);
-        return new CertificateSpec("local:" + host, List.of(writer.sign(own.key())), pair.getPrivate());
+        boolean wholeDomain = host.startsWith("*.") && CertificateNames.LOCAL_DOMAINS.contains(host.substring(2));
+        return new CertificateSpec(
+                "local:" + host,
+                List.of(writer.sign(own.key())),
+                pair.getPrivate(),
+                wholeDomain ? Optional.of(name -> issue(own, name, pair, now)) : Optional.empty());
     }
 
     private static void add(DerWriter extensions, String oid, Consumer<DerWriter> value) {

@@ -21,7 +21,8 @@ public enum AcmeProblem implements ProblemCode {
             "certificate",
             "No certificate can be ordered for {name}",
             "{name} is a private or reserved IP address, for which no public CA issues certificates.",
-            "Use a domain name or a public address, or provide a certificate file.")),
+            "Use a domain name or a public address, or provide a certificate file. If the CA is your own, set"
+                    + " acme.private.")),
     ACME_ADDRESS_NOT_GRANTED(error(
             "certificate",
             "No certificate can be ordered for {name}",

@@ -14,14 +14,14 @@ import java.nio.file.Path;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.function.Supplier;
-import java.util.regex.Pattern;
 
 /**
  * The configuration of automatic certificates.
  *
  * @param email the contact address given to the CA
  * @param directory the CA's directory URL (RFC 8555, 7.1.1)
- * @param authorityRoots a PEM file with the root certificates for the CA's HTTPS endpoint; empty for a public CA
+ * @param authorityRoots a PEM file with the root certificates for the CA's HTTPS endpoint; empty for Java's roots
+ * @param privateAuthority whether the CA may receive local names and private addresses
  * @param dns creates and removes DNS records
  * @param challenge how to prove control of a host
  * @param check whether to verify before ordering that the host points to this cluster and responds
@@ -34,6 +34,7 @@ public record AcmeSettings(
         String email,
         URI directory,
         Optional<Path> authorityRoots,
+        boolean privateAuthority,
         Optional<DnsSolver> dns,
         AcmeConfig.Challenge challenge,
         boolean check,
@@ -41,11 +42,6 @@ public record AcmeSettings(
         Optional<AcmeConfig.ExternalAccount> externalAccount,
         Optional<String> profile,
         Path state) {
-    /** The hosts of well-known public CAs. They remain public even if {@code acme.ca} names a file with their roots. */
-    private static final Pattern PUBLIC_AUTHORITY =
-            Pattern.compile(".*\\.(letsencrypt\\.org|pki\\.goog|harica\\.gr|certum\\.pl"
-                    + "|(zerossl|ssl|sectigo|digicert|actalis|globalsign|buypass)\\.com)");
-
     /** The directory URL of Let's Encrypt. */
     public static final URI DEFAULT_DIRECTORY = URI.create("https://acme-v02.api.letsencrypt.org/directory");
 
@@ -58,6 +54,7 @@ public record AcmeSettings(
                 tls.ordering().email().orElseThrow(),
                 acme.directory().orElse(DEFAULT_DIRECTORY),
                 acme.authorityRoots(),
+                isPrivate(acme),
                 acme.dns()
                         .<DnsSolver>map(dns -> new ProviderSolver(ChallengeDns.of(dns, ownServers)))
                         .or(() -> acme.dnsHook().map(DnsHook::new)),
@@ -77,25 +74,31 @@ public record AcmeSettings(
         return dns.filter(ProviderSolver.class::isInstance).isPresent();
     }
 
-    /** Returns whether the operator runs a private CA, which can also issue certificates for private network names. */
-    boolean hasPrivateAuthority() {
-        return isPrivate(directory, authorityRoots);
-    }
-
     /** Returns whether the configured CA can issue a certificate for a local name. */
     public static boolean canOrderLocal(AcmeConfig acme, String host) {
         boolean dns = acme.dns().isPresent() || acme.dnsHook().isPresent();
-        return isPrivate(acme.directory().orElse(DEFAULT_DIRECTORY), acme.authorityRoots())
-                && WantedCertificates.refusal(host, dns, true).isEmpty();
+        return isPrivate(acme) && WantedCertificates.refusal(host, dns, true).isEmpty();
     }
 
-    static boolean isPrivate(URI directory, Optional<Path> authorityRoots) {
-        String host =
-                String.valueOf(directory.getHost()).toLowerCase(Locale.ROOT).replaceFirst("\\.$", "");
-        return CertificateNames.isLocal(host)
-                || IpLiteral.parse(host).filter(PrivateAddresses::isPrivate).isPresent()
-                || (authorityRoots.isPresent()
-                        && !PUBLIC_AUTHORITY.matcher(host).matches());
+    /**
+     * Returns whether the CA is private. Unless the operator has said so, this requires a host that cannot exist on the
+     * internet. Custom roots prove nothing, because a public CA also needs them if Java's trust store is outdated or a
+     * firewall intercepts TLS.
+     */
+    private static boolean isPrivate(AcmeConfig acme) {
+        return acme.privateAuthority()
+                .orElse(acme.directory()
+                        .map(URI::getHost)
+                        .filter(AcmeSettings::isPrivateHost)
+                        .isPresent());
+    }
+
+    private static boolean isPrivateHost(String host) {
+        String name = host.toLowerCase(Locale.ROOT).replaceFirst("\\.$", "");
+        boolean singleLabel = name.matches("[a-z][a-z0-9-]*");
+        return singleLabel
+                || CertificateNames.isLocal(name)
+                || IpLiteral.parse(name).filter(PrivateAddresses::isPrivate).isPresent();
     }
 
     /**

@@ -81,7 +81,7 @@ final class CertificatePublisher {
         Set<String> files = registry.hostsOfValid(CertificateSource.FILE);
         Set<String> valid = state.certificates().validHosts(state.now());
         state.wanted(WantedCertificates.of(
-                        held.keySet(), files, valid, settings.dns().isPresent(), settings.hasPrivateAuthority())
+                        held.keySet(), files, valid, settings.dns().isPresent(), settings.privateAuthority())
                 .withOnlyGrantedAddresses(held));
         List<CertificateEntry> entries = new ArrayList<>();
         Set<String> shown = new HashSet<>();

@@ -160,6 +160,11 @@ class AcmeConfigTest {
     }
 
     @Test
+    void theDefaultAuthorityCannotBeDeclaredPrivate() throws Exception {
+        assertThat(problem("\"private\": true")).contains("is required with 'private'");
+    }
+
+    @Test
     void theKeyForAccountBindingIsNeverShown() throws Exception {
         String eab = "\"eab\": {\"key-id\": \"anna\", \"hmac-key\": \"hidden+/\"}";
         AcmeConfig acme = AcmeConfig.of(config(eab + ", \"directory\": \"https://ca.example\""));

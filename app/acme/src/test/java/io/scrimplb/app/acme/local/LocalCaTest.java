@@ -122,6 +122,10 @@ class LocalCaTest {
         trusted = true;
         settle();
         assertProblem(second, LocalCaProblem.LOCAL_CA_CONFLICT);
+        nodes.get(second).ca().setHosts(Set.of("nas.lan", "wiki.lan"));
+        assertThat(nodes.get(second).ca().isIssuing())
+                .as("a warning does not hide missing certificates")
+                .isTrue();
 
         publish(first, false);
         assertThat(issuer(second)).isEqualTo(oldest);
@@ -192,19 +196,16 @@ class LocalCaTest {
     }
 
     @Test
-    void aWildcardThatClientsRejectIsReportedUntilItIsReplaced() {
+    void onlyAWildcardThatClientsRejectIssuesCertificatesOnDemand() {
         start(first);
         LocalCa ca = nodes.get(first).ca();
-        ca.setHosts(Set.of("*.localhost", "*.lan", "a.lan"));
+        ca.setHosts(Set.of("*.home.arpa", "*.lan", "*.apps.lan", "a.lan"));
         settle();
-        assertProblem(first, LocalCaProblem.LOCAL_CA_WILDCARD_TOO_BROAD);
-        assertThat(ca.problems().get(0).details()).contains("for *.lan, *.localhost, because", "*.apps.lan");
 
-        ca.setHosts(Set.of("*.apps.lan", "a.lan"));
-        assertThat(ca.isIssuing())
-                .as("a warning does not hide missing certificates")
-                .isTrue();
-        settle();
+        assertThat(certificates(first))
+                .filteredOn(certificate -> certificate.issuer().isPresent())
+                .extracting(CertificateSpec::name)
+                .containsExactly("local:*.home.arpa", "local:*.lan");
         assertThat(ca.problems()).isEmpty();
     }
 

@@ -44,6 +44,7 @@ class AcmeServiceTest {
                 "me@example.com",
                 URI.create("https://authority.invalid/directory"),
                 Optional.empty(),
+                true,
                 Optional.empty(),
                 AcmeConfig.Challenge.AUTO,
                 false,

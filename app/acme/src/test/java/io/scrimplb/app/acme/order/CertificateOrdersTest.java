@@ -87,6 +87,7 @@ class CertificateOrdersTest {
                 "me@example.com",
                 authority,
                 Optional.empty(),
+                false,
                 Optional.of(new DnsHook(Path.of("/bin/true"))),
                 challenge,
                 false,

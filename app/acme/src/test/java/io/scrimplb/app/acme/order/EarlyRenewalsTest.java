@@ -45,6 +45,7 @@ class EarlyRenewalsTest {
                 "me@example.com",
                 URI.create("https://authority.example/"),
                 Optional.empty(),
+                false,
                 Optional.empty(),
                 AcmeConfig.Challenge.AUTO,
                 false,

@@ -59,6 +59,7 @@ class OrderContextTest {
                 "me@example.com",
                 URI.create("https://authority.invalid"),
                 Optional.empty(),
+                true,
                 Optional.empty(),
                 AcmeConfig.Challenge.AUTO,
                 true,

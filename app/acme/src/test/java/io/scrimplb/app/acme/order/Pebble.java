@@ -35,6 +35,11 @@ import javax.net.ssl.TrustManagerFactory;
  */
 public final class Pebble implements AutoCloseable {
 
+    /** A version with certificate profiles, which {@code .ci/install full} installs. */
+    private static final Path RECENT = Path.of(
+            System.getenv().getOrDefault("SCRIMP_TEST_TOOLS", System.getenv("HOME") + "/.cache/scrimp-test-tools"),
+            "pebble-forky/usr/bin/pebble");
+
     private final List<Process> processes = new ArrayList<>();
     private final Path directory;
     private final String address;
@@ -97,6 +102,10 @@ public final class Pebble implements AutoCloseable {
             String reason = "the authority for tests is not installed (Debian package pebble)";
             return Prerequisite.missing(reason);
         }
+        Path program = settings.contains("\"profiles\"") ? RECENT : Path.of("/usr/bin/pebble");
+        if (!Files.isExecutable(program)) {
+            return Prerequisite.missing(program + " is not installed; run '.ci/install full'");
+        }
         int port = RefusingAddress.portForLater();
         int management = RefusingAddress.portForLater();
         int dns = RefusingAddress.portForLater();
@@ -125,7 +134,6 @@ public final class Pebble implements AutoCloseable {
                         validation.tlsPort(),
                         validity.toSeconds()));
         Pebble pebble = new Pebble(directory, address, port, management, dnsManagement, own);
-        // A newer Pebble may come first on the PATH, but the name server's options are those of Debian 12.
         pebble.run(
                 prefix,
                 "/usr/bin/pebble-challtestsrv",
@@ -145,7 +153,7 @@ public final class Pebble implements AutoCloseable {
                 "");
         pebble.run(
                 prefix,
-                "pebble",
+                program.toString(),
                 "-config",
                 "pebble.json",
                 "-dnsserver",

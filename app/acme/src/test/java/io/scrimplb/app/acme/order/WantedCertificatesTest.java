@@ -2,6 +2,7 @@ package io.scrimplb.app.acme.order;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.acme.config.AcmeConfig;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.PortRange;
 import java.net.URI;
@@ -192,14 +193,31 @@ class WantedCertificatesTest {
         "ca.lan, , true",
         "192.168.1.5:9000, , true",
         "[fd00::5], , true",
-        "ca.example.com, roots.pem, true",
+        "step-ca:9000, , true",
+        "ca.example.com, true, true",
+        "relay.lan, false, false",
         "ca.example.com, , false",
+        "ca.lan.example.com, , false",
         "8.8.8.8, , false",
-        "acme-v02.api.letsencrypt.org, roots.pem, false",
-        "acme-v02.api.letsencrypt.org., roots.pem, false"
+        "134744072, , false",
+        "[64:ff9b::808:808], , false",
+        "acme-v02.api.letsencrypt.org, , false",
+        "acme-v02.api.letsencrypt.org., , false"
     })
-    void anAuthorityIsPrivateIfItsAddressOrItsRootsAre(String host, Path roots, boolean expected) {
-        assertThat(AcmeSettings.isPrivate(URI.create("https://" + host + "/directory"), Optional.ofNullable(roots)))
-                .isEqualTo(expected);
+    void customRootsDoNotMakeAnAuthorityPrivate(String host, Boolean declared, boolean expected) {
+        var acme = new AcmeConfig(
+                Optional.empty(),
+                Optional.of(URI.create("https://" + host + "/directory")),
+                Optional.of(Path.of("roots.pem")),
+                Optional.ofNullable(declared),
+                Optional.empty(),
+                Optional.empty(),
+                AcmeConfig.Challenge.AUTO,
+                true,
+                80,
+                Optional.empty(),
+                Optional.empty());
+
+        assertThat(AcmeSettings.canOrderLocal(acme, "nas.lan")).isEqualTo(expected);
     }
 }

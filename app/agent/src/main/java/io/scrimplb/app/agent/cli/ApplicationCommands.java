@@ -183,11 +183,8 @@ public record ApplicationCommands(CommandContext context) {
         printNotes(added.notes());
         context.hint("It is defined in " + added.definedIn());
         for (String url : added.urls()) {
-            if (CertificateNames.isLocal(url.replaceFirst("^https?://([^:/]+).*", "$1"))) {
-                context.hint(
-                        url.startsWith("https:")
-                                ? "If clients do not trust the certificate for a local name, run 'scrimp ca'"
-                                : "To set up HTTPS for local names, run 'scrimp ca'");
+            if (url.startsWith("https:") && CertificateNames.isLocal(url.replaceFirst("^https://([^:/]+).*", "$1"))) {
+                context.hint("If clients do not trust the certificate for a local name, run 'scrimp ca'");
                 break;
             }
         }

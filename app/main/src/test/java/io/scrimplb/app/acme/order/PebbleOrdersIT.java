@@ -227,6 +227,7 @@ class PebbleOrdersIT {
                 "me@example.com",
                 pebble.directoryUrl(),
                 Optional.of(pebble.roots()),
+                true,
                 hook.map(DnsHook::new),
                 challenge,
                 false,

@@ -53,6 +53,9 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** {@code scrimp add}, {@code remove} and {@code reload}, with a load balancer and a backend in this JVM. */
 class ApplicationCommandsTest {
+    private static final String HTTPS_NOTE =
+            "to serve local names over HTTPS as well, run 'scrimp ca' on a load balancer";
+
     private static final String TOKEN = "kq3Zr8vN1xTb7LwYp5HdC2mGf9JsA4eUo6RiXn0BtVc";
 
     @TempDir
@@ -132,7 +135,8 @@ class ApplicationCommandsTest {
     void anAddedApplicationIsServedAtOnceAndAfterARestartUntilItIsRemoved() throws Exception {
         String url = "http://a.test:" + port + "/wiki";
         assertThat(scrimp("add", "wiki=" + wiki + ",a.test/wiki"))
-                .isEqualTo("0 wiki is served at " + url + "\nnote: site loses " + url + " to wiki");
+                .isEqualTo(
+                        "0 wiki is served at " + url + "\nnote: site loses " + url + " to wiki\nnote: " + HTTPS_NOTE);
         assertThat(get("/wiki")).isEqualTo("wiki");
         assertThat(scrimp("add", "wiki=" + wiki + ",a.test/wiki")).startsWith("0 ");
 
@@ -149,9 +153,24 @@ class ApplicationCommandsTest {
     }
 
     @Test
+    void thePreviewOfALocalNameSaysHowToGetHttps() throws Exception {
+        AdminClient admin = AdminClient.named(
+                new HostPort("127.0.0.1", balancer.adminAddress().orElseThrow().getPort()), Optional.empty());
+        String path = "/api/v1/config/static-backends/blog?dry-run=true";
+        String body = "{\"addresses\": \"192.0.2.1:80\", \"domains\": \"blog.localhost\"}";
+
+        assertThat(admin.send("PUT", path, body, PATIENCE).json().toString()).contains(HTTPS_NOTE);
+        assertThat(admin.send("PUT", path, body.replace("localhost", "example.com"), PATIENCE)
+                        .json()
+                        .toString())
+                .contains("is served at")
+                .doesNotContain(HTTPS_NOTE);
+    }
+
+    @Test
     void anApplicationIsReplacedOnlyOnPurposeAndAProtectedPathIsNotOpenedUnasked() throws Exception {
         assertThat(scrimp("add", "wiki=" + wiki + ",b.test"))
-                .isEqualTo("0 wiki is served at http://b.test:" + port + "/");
+                .isEqualTo("0 wiki is served at http://b.test:" + port + "/\nnote: " + HTTPS_NOTE);
         assertThat(scrimp("add", "wiki=" + wiki + ",a.test/admin"))
                 .startsWith("1 ")
                 .contains(

@@ -118,6 +118,7 @@ record Placements(Plan plan, ApplicationTable applications, OfferIntake intake, 
             notes.add(
                     "requests are shared with other endpoints that have the same application name; 'scrimp status' lists them");
         }
+        notes.addAll(plan.localHttpsNotes(Set.of(name)));
         return new Placement(number, Placement.State.SERVED, urls(name, first(routes), isOpen), notes);
     }
 

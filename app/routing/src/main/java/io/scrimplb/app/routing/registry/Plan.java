@@ -116,6 +116,16 @@ public final class Plan {
                 .anyMatch(route -> route.host().equals(host) && route.upstream().equals(application));
     }
 
+    /** Returns a note that says how to get HTTPS, if the local names of these applications only wait for that step. */
+    List<String> localHttpsNotes(Set<String> names) {
+        boolean waiting = !policy.material().localRootPublished()
+                && new LocalHttpsRoutes(policy.operator().claims(), routes.assignment(), applications.claims())
+                        .derive().stream().anyMatch(route -> names.contains(route.upstream()));
+        return waiting
+                ? List.of("to serve local names over HTTPS as well, run 'scrimp ca' on a load balancer")
+                : List.of();
+    }
+
     AssignedRoutes routes() {
         return routes;
     }
@@ -207,7 +217,11 @@ public final class Plan {
      *     confirmation
      */
     public Effects effectsSince(Plan before, Set<String> changed) {
-        return RouteChanges.of(before.spec, spec, changed);
+        Effects effects = RouteChanges.of(before.spec, spec, changed);
+        List<String> notes = localHttpsNotes(changed);
+        return notes.isEmpty() || notes.equals(before.localHttpsNotes(changed))
+                ? effects
+                : effects.and(new Effects(List.of(), notes, false));
     }
 
     private List<UpstreamSpec> upstreams() {

@@ -1,0 +1,151 @@
+package io.scrimplb.proxy.tls;
+
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.handler.codec.quic.QuicSslContext;
+import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.SslHandler;
+import io.netty.util.ReferenceCountUtil;
+import io.scrimplb.proxy.spec.CertificateSpec;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The certificates that a wildcard's {@link CertificateSpec#issuer} has issued during handshakes. Issuing costs one
+ * signature, so it is done on the event loop. Clients choose the names, so both the rate and the cache are limited.
+ *
+ * <p>Thread-safe. Handlers are created under the lock, so that another loop cannot release their context too early. An
+ * existing handler keeps its context alive.
+ */
+public final class OnDemandCertificates {
+    /** Maximum number of cached certificates. The least recently used is dropped, and issued again when needed. */
+    static final int MAX_CACHED = 128;
+
+    /** Session cache size per certificate, at about 1 KiB per session. */
+    static final int MAX_SESSIONS = 8;
+
+    /** The period to which the following two limits apply. */
+    static final Duration PERIOD = Duration.ofSeconds(10);
+
+    /** Maximum number of certificates issued per period. */
+    static final int MAX_ISSUED = 400;
+
+    /** Maximum number of certificates issued per period for one client. */
+    static final int MAX_ISSUED_PER_CLIENT = 50;
+
+    /**
+     * The client key of all QUIC handshakes, whose source addresses may be forged. A refused client falls back to TCP,
+     * where it has its own share. No address has this key.
+     */
+    private static final long QUIC_CLIENTS = -2;
+
+    /** A certificate and its contexts, which are created on first use. */
+    private static final class Issued {
+        final CertificateSpec spec;
+
+        /** The contexts for TCP, keyed by whether they request a client certificate. */
+        final Map<Boolean, SslContext> tcp = new HashMap<>();
+
+        @Nullable
+        QuicSslContext quic;
+
+        Issued(CertificateSpec spec) {
+            this.spec = spec;
+        }
+
+        void release() {
+            tcp.values().forEach(ReferenceCountUtil::release);
+        }
+    }
+
+    private final Function<String, CertificateSpec> issuer;
+    private final CertificateContextFactory contexts;
+    private final List<String> protocols;
+    private final LongSupplier nanoTime;
+    private final Map<String, Issued> cache = new LinkedHashMap<>(16, 0.75f, true);
+    private final Map<Long, Integer> issuedByClient = new HashMap<>();
+    private int issuedInPeriod;
+    private long periodStartNanos;
+
+    OnDemandCertificates(
+            Function<String, CertificateSpec> issuer,
+            CertificateContextFactory contexts,
+            List<String> protocols,
+            LongSupplier nanoTime) {
+        this.issuer = issuer;
+        this.contexts = contexts;
+        this.protocols = protocols;
+        this.nanoTime = nanoTime;
+        this.periodStartNanos = nanoTime.getAsLong();
+    }
+
+    /**
+     * Creates the TLS handler for a client connection, or returns null if a limit prevents issuing the certificate.
+     *
+     * @param client the key of the client's IPv4 address or IPv6 network
+     */
+    public synchronized @Nullable SslHandler newHandler(
+            String host, long client, ByteBufAllocator allocator, boolean asksForCertificate) {
+        Issued issued = findOrIssue(host, client);
+        if (issued == null) {
+            return null;
+        }
+        SslContext context = issued.tcp.computeIfAbsent(
+                asksForCertificate,
+                asks -> asks
+                        ? contexts.askingContext(issued.spec, protocols)
+                        : contexts.onDemandContext(issued.spec, protocols));
+        return context.newHandler(allocator);
+    }
+
+    /** Returns the context for a QUIC handshake, or null if a limit prevents issuing the certificate. */
+    synchronized @Nullable QuicSslContext quicContext(String host) {
+        Issued issued = findOrIssue(host, QUIC_CLIENTS);
+        if (issued == null) {
+            return null;
+        }
+        if (issued.quic == null) {
+            issued.quic = QuicContexts.builder(issued.spec).build();
+        }
+        return issued.quic;
+    }
+
+    private @Nullable Issued findOrIssue(String host, long client) {
+        Issued issued = cache.get(host);
+        if (issued == null && admit(client)) {
+            issued = new Issued(issuer.apply(host));
+            cache.put(host, issued);
+            if (cache.size() > MAX_CACHED) {
+                var oldestFirst = cache.values().iterator();
+                oldestFirst.next().release();
+                oldestFirst.remove();
+            }
+        }
+        return issued;
+    }
+
+    private boolean admit(long client) {
+        long now = nanoTime.getAsLong();
+        if (now - periodStartNanos >= PERIOD.toNanos()) {
+            periodStartNanos = now;
+            issuedInPeriod = 0;
+            issuedByClient.clear();
+        }
+        if (issuedInPeriod >= MAX_ISSUED || issuedByClient.getOrDefault(client, 0) >= MAX_ISSUED_PER_CLIENT) {
+            return false;
+        }
+        issuedInPeriod++;
+        issuedByClient.merge(client, 1, Integer::sum);
+        return true;
+    }
+
+    synchronized void release() {
+        cache.values().forEach(Issued::release);
+        cache.clear();
+    }
+}
