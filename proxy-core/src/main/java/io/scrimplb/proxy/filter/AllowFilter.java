@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Rejects clients by address. {@code allow} rejects clients outside the given networks, and {@code deny} rejects
- * clients inside them. Both reject a client if the decision depends on a list that is unavailable.
+ * clients inside them. Both reject a client if the decision depends on a list that is unavailable. If that
+ * list is still being loaded, the client waits for it first.
  */
 public final class AllowFilter implements RequestFilter {
     private static final LocalReply REFUSAL =
@@ -26,6 +27,14 @@ public final class AllowFilter implements RequestFilter {
         /** Returns the current networks, or null if they are unknown. Called on event loops, so it must not block. */
         @Nullable
         NetworkSet networks();
+
+        /** Returns whether clients should wait for the first contents. Becomes permanently false after a limited time. */
+        boolean isAwaited();
+
+        /** Runs {@code waiter} once, on any thread, as soon as the list is no longer awaited. */
+        void addWaiter(Runnable waiter);
+
+        void removeWaiter(Runnable waiter);
     }
 
     /**
@@ -77,7 +86,42 @@ public final class AllowFilter implements RequestFilter {
 
     @Override
     public @Nullable LocalReply apply(FilteredRequest request) {
+        ExternalList awaited = awaitedList(request.client());
+        if (awaited == null) {
+            return replyTo(request.client());
+        }
+        awaited.addWaiter(new Waiter(request, awaited));
+        return null;
+    }
+
+    @Override
+    public @Nullable LocalReply preview(FilteredRequest request) {
         return replyTo(request.client());
+    }
+
+    /** Suspends a request, and applies the filter again when the wait for a list has ended. */
+    private final class Waiter implements Runnable {
+        private final SuspendedRequest suspended;
+
+        Waiter(FilteredRequest request, ExternalList list) {
+            suspended = request.suspend(() -> list.removeWaiter(this));
+        }
+
+        @Override
+        public void run() {
+            suspended.resume(AllowFilter.this);
+        }
+    }
+
+    /** Returns a list for which the client has to wait, or null if its access can be decided now. */
+    @Nullable
+    ExternalList awaitedList(InetAddress client) {
+        for (int i = 0; i < lists.size(); i++) {
+            if (lists.get(i).isAwaited() && LIST_UNAVAILABLE.equals(replyTo(client))) {
+                return lists.get(i);
+            }
+        }
+        return null;
     }
 
     boolean admits(InetAddress client) {

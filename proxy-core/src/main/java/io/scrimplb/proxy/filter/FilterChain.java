@@ -360,15 +360,29 @@ public final class FilterChain {
      * @param host the TLS server name, or empty if there is none
      */
     public boolean admits(InetAddress client, String host) {
+        return admits(client, host, false);
+    }
+
+    private boolean admits(InetAddress client, String host, boolean skipAwaited) {
         String name = host.endsWith(".") ? host.substring(0, host.length() - 1) : host;
         for (RequestFilter each : filters) {
             RequestFilter filter =
                     each instanceof ConditionalFilter conditional ? conditional.forConnection(client, name) : each;
-            if (filter != null && !(filter instanceof AllowFilter allow && allow.admits(client))) {
+            if (filter instanceof AllowFilter allow) {
+                boolean skipped = skipAwaited && allow.awaitedList(client) != null;
+                if (!skipped && !allow.admits(client)) {
+                    return false;
+                }
+            } else if (filter != null) {
                 return false;
             }
         }
         return true;
+    }
+
+    /** Returns whether a non-HTTP connection cannot be admitted yet only because an address list is being loaded. */
+    public boolean awaitsList(InetAddress client, String host) {
+        return !admits(client, host) && admits(client, host, true);
     }
 
     /**

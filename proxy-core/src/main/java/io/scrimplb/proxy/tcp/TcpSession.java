@@ -85,7 +85,7 @@ public final class TcpSession extends SweepableHandler implements ByteRelay.Even
 
     private boolean ended;
 
-    /** The task that retries routing after a route update. Null unless this session is waiting for a route update. */
+    /** The task that retries routing. Null unless this session is waiting for a route update or an address list. */
     private @Nullable Runnable unrouted;
 
     /** Bytes that arrived before there was a connection to an endpoint. */
@@ -181,12 +181,16 @@ public final class TcpSession extends SweepableHandler implements ByteRelay.Even
             client.close();
             return;
         }
+        InetSocketAddress from = ClientAddresses.of(client).client();
+        if (from != null && to.awaitsList(from.getAddress(), host)) {
+            unrouted = () -> route(client, lookUp);
+            return;
+        }
         upstream = to;
         to.counters().request(loop.index());
         attempt.of(to);
         connectTimeout = snapshot.connectTimeout(to);
         tunnelIdle = snapshot.deadlines(to).tunnelIdle();
-        InetSocketAddress from = ClientAddresses.of(client).client();
         attempt.from(from == null ? null : from.getAddress(), listener.version());
         if (to.balancer().reads() && from != null) {
             attempt.describe(new BalancedSession(from.getAddress()));

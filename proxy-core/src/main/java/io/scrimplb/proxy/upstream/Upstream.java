@@ -171,6 +171,11 @@ public record Upstream(
         return filters == null || (client != null && filters.admits(client, host == null ? "" : host));
     }
 
+    /** Returns whether it is too early to call {@link #admits}, because an address list is still being loaded. */
+    public boolean awaitsList(InetAddress client, @Nullable String host) {
+        return filters != null && filters.awaitsList(client, host == null ? "" : host);
+    }
+
     /**
      * Returns whether requests that were queued under the {@code earlier} configuration may continue under this
      * configuration. Both of the following must hold:

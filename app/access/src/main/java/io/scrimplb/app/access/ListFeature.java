@@ -20,6 +20,7 @@ final class ListFeature implements Feature, BalancerExtension {
     private final BalancerCore balancer;
     private volatile @Nullable ExternalLists lists;
     private boolean closed;
+    private volatile boolean started;
 
     ListFeature(BalancerCore balancer) {
         this.balancer = balancer;
@@ -31,7 +32,13 @@ final class ListFeature implements Feature, BalancerExtension {
             createLists();
         }
         ExternalLists current = lists;
-        return current == null ? spec : current.bind(spec);
+        ProxySpec bound = current == null ? spec : current.bind(spec);
+        if (current != null && !started && balancer.isReplacing()) {
+            // The old process is still serving, so do not take over clients only to make them wait.
+            current.awaitNewLists();
+        }
+        started = true;
+        return bound;
     }
 
     private static boolean namesLists(ProxySpec spec) {

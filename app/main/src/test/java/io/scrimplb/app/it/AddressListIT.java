@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.scrimplb.membership.Role;
 import io.scrimplb.testing.Part;
 import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
@@ -16,6 +17,7 @@ import java.nio.file.Path;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.FutureTask;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -76,6 +78,43 @@ class AddressListIT {
                         .status()
                         .toString()
                         .contains("left for lists; shorten it, or raise limits.memory"));
+    }
+
+    @Test
+    void aSlowLookupDelaysOnlyTheClientsThatDependOnIt() throws Exception {
+        Files.writeString(directory.resolve("list"), "192.0.2.1\n");
+        Site.Balancer balancer = start(192);
+        assertThat(status("home.test", "/closed")).isEqualTo(503);
+        DatagramSocket flow = rig.closing(new DatagramSocket());
+        Waiting.until("datagrams arrive", () -> delivers(flow));
+        Path hosts = directory.resolve("hosts");
+        Files.delete(hosts);
+        assertThat(new ProcessBuilder("mkfifo", hosts.toString()).start().waitFor())
+                .isZero();
+        var request = new FutureTask<>(() -> status("web.test", "/"));
+        var connection =
+                new FutureTask<>(() -> HttpClientConnection.get(tcp, "any", "/").status());
+
+        // The lookup blocks until this pipe is closed.
+        try (var answer = new RandomAccessFile(hosts.toFile(), "rw")) {
+            Site.replace(
+                    balancer.file(),
+                    Files.readString(balancer.file())
+                            .replace("file:" + directory.resolve("list"), "slow.example.com")
+                            .replace("home.test", "moved.test"));
+            balancer.process().signal("HUP");
+            Waiting.until("the other route has changed", () -> status("moved.test", "/") == 200);
+            new Thread(request).start();
+            new Thread(connection).start();
+            assertThat(delivers(flow)).isTrue();
+            assertThat(delivers(rig.closing(new DatagramSocket()))).isFalse();
+            assertThat(request).isNotDone();
+            assertThat(connection).isNotDone();
+            answer.writeBytes("192.0.2.1 slow.example.com\n");
+        }
+
+        assertThat(request.get()).isEqualTo(200);
+        assertThat(connection.get()).isEqualTo(200);
     }
 
     private Site.Balancer start(long megabytes) throws Exception {

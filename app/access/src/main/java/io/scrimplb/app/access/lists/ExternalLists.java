@@ -2,8 +2,10 @@ package io.scrimplb.app.access.lists;
 
 import io.scrimplb.app.access.catalogue.AccessProblem;
 import io.scrimplb.app.core.config.AllowedDirs;
+import io.scrimplb.app.core.config.FileStamp;
 import io.scrimplb.app.core.config.PathText;
 import io.scrimplb.app.core.config.TimeLimitedReader;
+import io.scrimplb.app.core.process.PolledFile;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.core.process.state.StateDirectory;
 import io.scrimplb.app.model.problem.Problem;
@@ -25,7 +27,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -33,6 +34,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongConsumer;
@@ -41,7 +43,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Keeps the files and host names of filters up to date. Thread-safe; no I/O is done while the lock is held. */
+/** Keeps the files and host names of filters up to date. Thread-safe; no I/O is done while the instance's lock is held. */
 public final class ExternalLists implements AutoCloseable {
     static final Duration TICK = Duration.ofSeconds(1);
 
@@ -63,7 +65,7 @@ public final class ExternalLists implements AutoCloseable {
 
     /** Each kind of list has its own limits, so that a tenant's slow name server cannot delay the operator's lists. */
     private enum Kind {
-        FILE("files", 64, 1, Duration.ofSeconds(30)),
+        FILE("files", 64, 8, Duration.ofSeconds(30)),
         HOST("host names", 256, 8, Duration.ofSeconds(3)),
         TENANT_HOST("host names for all tenants together", 1024, 8, Duration.ZERO);
 
@@ -71,7 +73,7 @@ public final class ExternalLists implements AutoCloseable {
         final int maxLists;
         final int maxThreads;
 
-        /** How long new lists of this kind may delay changes of the routes, in total, in each minute. */
+        /** How long after its creation a list of this kind may keep clients waiting for its first contents. */
         final Duration maxWait;
 
         Kind(String plural, int maxLists, int maxThreads, Duration maxWait) {
@@ -105,9 +107,11 @@ public final class ExternalLists implements AutoCloseable {
     private final TimeLimitedReader reader = new TimeLimitedReader(Duration.ofMinutes(1), 16);
     private final Map<Name, WatchedList> lists = new LinkedHashMap<>();
     private final List<Name> loading = new ArrayList<>();
-    private final Map<Kind, Long> waitedNanos = new HashMap<>();
     private final Map<String, Problem> overLimit = new LinkedHashMap<>();
     private boolean closed;
+
+    /** Held while a file is parsed, because each file may use all the heap that the other files have left. */
+    private final Object parsing = new Object();
 
     /** The saved copies that no filter needed at the previous cleanup. Used only by the timer. */
     private Set<String> previouslyUnused = Set.of();
@@ -135,13 +139,12 @@ public final class ExternalLists implements AutoCloseable {
         this.heapBytes = heapBytes;
         this.changed = changed;
         timer.every(TICK, this::startDueUpdates);
-        timer.every(Duration.ofMinutes(1), this::renewWaitingTime);
         timer.every(Duration.ofMinutes(1), this::deleteUnusedCopies);
     }
 
     /**
-     * Connects the filters of a spec to their lists. Waits a limited time for the operator's new lists, so that the proxy
-     * does not refuse clients merely because a list is still being loaded. A tenant's lookups are never waited for.
+     * Connects the filters of a spec to their lists. Does not wait for new lists. Instead, a client whose access depends
+     * on one of the operator's new lists waits for a limited time. A tenant's lookups are never waited for.
      */
     public ProxySpec bind(ProxySpec spec) {
         Map<Name, String> users = new LinkedHashMap<>();
@@ -149,7 +152,7 @@ public final class ExternalLists implements AutoCloseable {
             upstream.filters()
                     .forEach(filter -> names(filter).forEach(name -> users.putIfAbsent(name, upstream.name())));
         }
-        List<WatchedList> removedFiles = removeAllExcept(users.keySet());
+        removeAllExcept(users.keySet());
         for (WatchedList added : addMissing(users)) {
             if (added.name.kind() != Kind.FILE) {
                 // The lookup may be queued behind slow ones. The saved copy has only a few lines.
@@ -158,12 +161,6 @@ public final class ExternalLists implements AutoCloseable {
         }
         synchronized (this) {
             startDueUpdates();
-            for (Kind kind : Kind.values()) {
-                awaitNewLists(kind);
-            }
-            // A long-lived connection keeps its filters reachable, and must not keep a large list in memory with them.
-            // The grace period begins only now, because the previous filters were in force during the wait.
-            removedFiles.forEach(list -> timer.after(GRACE, () -> list.networks = null));
             return spec.withRouting(
                     spec.routes(), spec.upstreams().stream().map(this::bound).toList());
         }
@@ -203,6 +200,9 @@ public final class ExternalLists implements AutoCloseable {
                 var list = new WatchedList(name);
                 lists.put(name, list);
                 added.add(list);
+                if (list.isAwaited()) {
+                    timer.after(name.kind().maxWait, () -> endWait(list));
+                }
             }
         });
         return added;
@@ -235,8 +235,7 @@ public final class ExternalLists implements AutoCloseable {
                 .count();
     }
 
-    /** Removes the lists that are no longer used, and returns the files among them. */
-    private synchronized List<WatchedList> removeAllExcept(Set<Name> used) {
+    private synchronized void removeAllExcept(Set<Name> used) {
         List<WatchedList> files = lists.values().stream()
                 .filter(list -> list.name.kind() == Kind.FILE && !used.contains(list.name))
                 .toList();
@@ -244,28 +243,25 @@ public final class ExternalLists implements AutoCloseable {
         if (!files.isEmpty()) {
             changed.accept(fileBytes());
         }
-        return files;
+        // A long-lived connection keeps its filters reachable, and must not keep a large list in memory with them.
+        files.forEach(list -> timer.after(GRACE, () -> list.networks = null));
     }
 
-    private void awaitNewLists(Kind kind) {
-        while (!closed && lists.values().stream().anyMatch(list -> list.name.kind() == kind && list.isPending())) {
-            long left = kind.maxWait.toNanos() - waitedNanos.getOrDefault(kind, 0L);
-            if (left <= 0) {
-                return;
+    /** Blocks for as long as a client would have to wait for any list. */
+    public synchronized void awaitNewLists() {
+        try {
+            while (lists.values().stream().anyMatch(WatchedList::isAwaited)) {
+                wait();
             }
-            long start = System.nanoTime();
-            try {
-                TimeUnit.NANOSECONDS.timedWait(this, left);
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-                return;
-            }
-            waitedNanos.merge(kind, System.nanoTime() - start, Long::sum);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
         }
     }
 
-    private synchronized void renewWaitingTime() {
-        waitedNanos.clear();
+    private synchronized void endWait(WatchedList list) {
+        list.awaited = false;
+        notifyAll();
+        list.waiters.forEach(list::wake);
     }
 
     /** Deletes a copy only if it is found unused twice, so that it survives the restart of an application. */
@@ -309,13 +305,16 @@ public final class ExternalLists implements AutoCloseable {
         loading.remove(list.name);
         list.attempted = list.networks != null || list.problem != null;
         list.dueNanos = timer.nanoTime() + (list.name.kind() == Kind.FILE ? FILE_INTERVAL : LOOKUP_INTERVAL).toNanos();
-        notifyAll();
+        endWait(list);
         startDueUpdates();
     }
 
     private synchronized void publish(WatchedList list, NetworkSet networks) {
+        // The first contents cannot revoke anyone's access, so admitted clients need not be checked again.
+        if (list.networks() != null) {
+            list.revision++;
+        }
         list.networks = networks;
-        list.revision++;
         changed.accept(fileBytes());
     }
 
@@ -351,7 +350,7 @@ public final class ExternalLists implements AutoCloseable {
     public synchronized void close() {
         closed = true;
         timer.close();
-        notifyAll();
+        lists.values().forEach(this::endWait);
     }
 
     /** One file or host name. At most one thread updates it at a time. */
@@ -360,6 +359,10 @@ public final class ExternalLists implements AutoCloseable {
         volatile @Nullable NetworkSet networks;
         volatile @Nullable Problem problem;
         volatile boolean attempted;
+        volatile boolean awaited;
+
+        /** One entry for each suspended request. The proxy's memory budget limits the number of these requests. */
+        final Set<Runnable> waiters = ConcurrentHashMap.newKeySet();
 
         // Guarded by the lock of the enclosing instance.
         long revision;
@@ -367,18 +370,43 @@ public final class ExternalLists implements AutoCloseable {
 
         // Used only by the updating thread.
         private List<String> addresses = List.of();
-        private ListFile.@Nullable Stamp lastSeen;
-        private ListFile.@Nullable Stamp lastRead;
+        private final PolledFile<FileStamp> polled = new PolledFile<>();
         private long readNanos;
         private long stableNanos = timer.nanoTime();
 
         WatchedList(Name name) {
             this.name = name;
+            this.awaited = !closed && !name.kind().maxWait.isZero();
         }
 
         @Override
         public @Nullable NetworkSet networks() {
-            return networks;
+            // A saved copy may be out of date, so it is used only after the wait has ended.
+            return awaited ? null : networks;
+        }
+
+        @Override
+        public boolean isAwaited() {
+            return awaited;
+        }
+
+        @Override
+        public void addWaiter(Runnable waiter) {
+            waiters.add(waiter);
+            if (!awaited) {
+                wake(waiter);
+            }
+        }
+
+        @Override
+        public void removeWaiter(Runnable waiter) {
+            waiters.remove(waiter);
+        }
+
+        void wake(Runnable waiter) {
+            if (waiters.remove(waiter)) {
+                waiter.run();
+            }
         }
 
         boolean isPending() {
@@ -422,44 +450,45 @@ public final class ExternalLists implements AutoCloseable {
         }
 
         private void pollFile(Path named) throws IOException {
-            ListFile.Stamp before = lastSeen;
-            lastSeen = null;
-            Path file = reader.read(() -> realPath(named));
-            ListFile.Stamp stamp = reader.read(() -> ListFile.stamp(file));
-            lastSeen = stamp;
-            if (before == null || stamp.equals(before)) {
+            ListFile.Checked file = check(named);
+            polled.observe(file.stamp());
+            if (polled.isSettled() || isPending()) {
                 stableNanos = timer.nanoTime();
-            }
-            if (!stamp.equals(before)) {
-                lastRead = null;
-                if (timer.nanoTime() - stableNanos >= MINUTE_NANOS) {
-                    throw keepsChanging();
-                } else if (!isPending()) {
-                    return;
+                // An unusable file is retried even if it is unchanged, because memory may have become free.
+                if (polled.hasChanged() || (problem != null && timer.nanoTime() - readNanos >= MINUTE_NANOS)) {
+                    load(file);
                 }
-            }
-            // An unusable file is retried even if it is unchanged, because memory may have become free.
-            if (stamp.equals(lastRead) && (problem == null || timer.nanoTime() - readNanos < MINUTE_NANOS)) {
-                return;
-            }
-            lastRead = stamp;
-            readNanos = timer.nanoTime();
-            NetworkSet read = reader.read(() -> ListFile.read(file, heapBytes - fileBytes() + memoryBytes()));
-            if (stamp.equals(reader.read(() -> ListFile.stamp(file)))) {
-                publishAndSave(read);
-                problem = null;
-                LOG.info("loaded the address list {} (networks: {})", this, read.size());
-            } else if (isPending()) {
+            } else if (timer.nanoTime() - stableNanos >= MINUTE_NANOS) {
                 throw keepsChanging();
             }
         }
 
-        private Path realPath(Path named) throws IOException {
-            Path real = named.toRealPath();
-            if (!allowedDirs.forStorage(named).contains(real)) {
-                throw new ListFile.UnusableException("A symbolic link points outside allowed-dirs");
+        private ListFile.Checked check(Path named) throws IOException {
+            try {
+                return reader.read(() -> ListFile.check(named, allowedDirs));
+            } catch (IOException e) {
+                polled.reset();
+                stableNanos = timer.nanoTime();
+                throw e;
             }
-            return real;
+        }
+
+        private void load(ListFile.Checked file) throws IOException {
+            polled.markHandled();
+            readNanos = timer.nanoTime();
+            synchronized (parsing) {
+                NetworkSet read = reader.read(() -> file.read(heapBytes - fileBytes() + memoryBytes()));
+                if (reader.read(file.stamp()::isCurrent)) {
+                    publishAndSave(read);
+                    problem = null;
+                    LOG.info("loaded the address list {} (networks: {})", this, read.size());
+                    return;
+                }
+            }
+            polled.reset();
+            if (isPending()) {
+                throw keepsChanging();
+            }
         }
 
         private IOException keepsChanging() {
@@ -471,6 +500,7 @@ public final class ExternalLists implements AutoCloseable {
         /** Saves the networks themselves, because the file may have been replaced with something else by now. */
         private void publishAndSave(NetworkSet next) {
             publish(this, next);
+            endWait(this);
             try {
                 saved.write(name.savedAs(), ListFile.contents(next));
             } catch (IOException e) {
@@ -482,8 +512,14 @@ public final class ExternalLists implements AutoCloseable {
         private void restoreIfPending() {
             if (isPending() && networks == null) {
                 try {
-                    long available = name.kind() == Kind.FILE ? heapBytes - fileBytes() : heapBytes;
-                    publishIfAbsent(this, ListFile.read(saved.path().resolve(name.savedAs()), available));
+                    Path copy = saved.path().resolve(name.savedAs());
+                    if (name.kind() == Kind.FILE) {
+                        synchronized (parsing) {
+                            publishIfAbsent(this, ListFile.read(copy, heapBytes - fileBytes()));
+                        }
+                    } else {
+                        publishIfAbsent(this, ListFile.read(copy, heapBytes));
+                    }
                 } catch (IOException e) {
                     LOG.debug("the address list {} has no usable copy: {}", this, IoErrorText.text(e));
                 }

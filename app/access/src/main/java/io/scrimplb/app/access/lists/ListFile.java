@@ -1,16 +1,18 @@
 package io.scrimplb.app.access.lists;
 
+import io.scrimplb.app.core.config.AllowedDirs;
+import io.scrimplb.app.core.config.ContainedFile;
+import io.scrimplb.app.core.config.FileStamp;
 import io.scrimplb.membership.AddressRange;
 import io.scrimplb.proxy.transport.NetworkSet;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
+import java.nio.channels.Channels;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
-import java.nio.file.attribute.FileTime;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Reads a file with one address or network per line. A comment begins with {@code #} or {@code ;}. Errors never quote the
@@ -28,8 +30,23 @@ final class ListFile {
     /** The UTF-8 byte order mark, with one character for each byte. */
     private static final String BYTE_ORDER_MARK = "\u00ef\u00bb\u00bf";
 
-    /** The attributes by which a change of the file is noticed. */
-    record Stamp(long bytes, FileTime modified, @Nullable Object identity) {}
+    /**
+     * A file that has passed {@link #check}.
+     *
+     * @param stamp the file's metadata, and its path with symbolic links resolved
+     * @param base the allowed directory that contains the file; empty if the file may be anywhere
+     */
+    record Checked(FileStamp stamp, Optional<Path> base) {
+        /** Like {@link ListFile#read}, but refuses a symbolic link that has appeared below {@code base} since the check. */
+        NetworkSet read(long heapBytes) throws IOException {
+            if (base.isEmpty()) {
+                return ListFile.read(stamp.file(), heapBytes);
+            }
+            try (InputStream in = Channels.newInputStream(ContainedFile.openFile(base.get(), stamp.file()))) {
+                return new ListFile(heapBytes).parse(in);
+            }
+        }
+    }
 
     /** Thrown if a list cannot be used. The message is a sentence without its full stop. */
     static final class UnusableException extends IOException {
@@ -50,7 +67,10 @@ final class ListFile {
     }
 
     /** Checks a file without opening it, because opening a named pipe would block. */
-    static Stamp stamp(Path file) throws IOException {
+    static Checked check(Path named, AllowedDirs allowedDirs) throws IOException {
+        Path file = named.toRealPath();
+        AllowedDirs allowed = allowedDirs.forStorage(named);
+        Optional<Path> base = allowed.only().isEmpty() ? Optional.empty() : Optional.of(allowed.base(file));
         BasicFileAttributes attributes = Files.readAttributes(file, BasicFileAttributes.class);
         if (!attributes.isRegularFile()) {
             throw new UnusableException("It is not a regular file");
@@ -61,7 +81,7 @@ final class ListFile {
         } else if (attributes.size() > MAX_BYTES) {
             throw tooLarge();
         }
-        return new Stamp(attributes.size(), attributes.lastModifiedTime(), attributes.fileKey());
+        return new Checked(FileStamp.of(file, attributes), base);
     }
 
     /** Reads a file, and gives up as soon as its networks need more than {@code heapBytes}. */

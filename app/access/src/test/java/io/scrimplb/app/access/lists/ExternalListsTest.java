@@ -53,6 +53,7 @@ class ExternalListsTest {
     private final Semaphore slowServer = new Semaphore(0);
     private final Queue<Thread> updates = new ConcurrentLinkedQueue<>();
     private volatile long reserved;
+    private volatile boolean updatesHang;
     private volatile Runnable onChange = () -> {};
     private ExternalLists lists;
     private ProxySpec bound = ProxySpec.empty();
@@ -219,6 +220,7 @@ class ExternalListsTest {
         var tenants = new DenySpec(
                 IntStream.range(0, 20).mapToObj(i -> "name" + i + ".test").toList(), "greedy");
         lists.bind(ProxySpec.of(List.of(), List.of(), List.of(UpstreamSpec.local("greedy", tenants, operators))));
+        lists.awaitNewLists();
 
         assertThat(reserved).isEqualTo(5);
     }
@@ -249,15 +251,11 @@ class ExternalListsTest {
     }
 
     @Test
-    void aFileStaysInForceWhileItsReplacementIsBeingLoaded() throws Exception {
+    void aReplacedFileStaysInForceForRequestsThatHaveAlreadyBegun() throws Exception {
         bind(new AllowSpec(List.of(write("10.0.0.1"))));
         ProxySpec previous = bound;
-        Thread control = new Thread(() -> bind(new AllowSpec(List.of("slow.test"))));
-        control.start();
-        await().atMost(Patience.PATIENCE).pollDelay(Duration.ZERO).until(() -> !asked.isEmpty());
-        timer.advance(Duration.ofSeconds(20));
-        slowServer.release();
-        control.join();
+        bindWithoutWaiting(new AllowSpec(List.of("slow.test")));
+        timer.advance(Duration.ofSeconds(9));
         bound = previous;
 
         assertThat(admitted("10.0.0.1")).isNotEmpty();
@@ -274,6 +272,44 @@ class ExternalListsTest {
 
         assertThat(admitted("10.0.0.1", "10.0.0.2")).containsExactly("10.0.0.1");
         assertThat(lists.problems().toString()).contains("outside allowed-dirs");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"lists", "lists/list"})
+    void aSymbolicLinkThatAppearsAfterTheCheckIsNotFollowed(String replaced, @TempDir Path outside) throws Exception {
+        for (Path root : List.of(directory, outside)) {
+            Files.writeString(Files.createDirectory(root.resolve("lists")).resolve("list"), "10.0.0.1");
+        }
+        var checked = ListFile.check(directory.resolve("lists/list"), AllowedDirs.unrestricted(List.of(directory)));
+        assertThat(checked.read(HEAP_BYTES).size()).isOne();
+        Files.move(directory.resolve(replaced), directory.resolve("moved"));
+        Files.createSymbolicLink(directory.resolve(replaced), outside.resolve(replaced));
+
+        assertThatThrownBy(() -> checked.read(HEAP_BYTES)).isInstanceOf(IOException.class);
+    }
+
+    @Test
+    void onlyClientsThatDependOnASlowListWaitAndTheyAreRefusedInTheEnd() {
+        bindWithoutWaiting(new AllowSpec(List.of("slow.test", "10.0.0.1")));
+        assertThat(waits("10.0.0.1")).isFalse();
+        assertThat(waits("10.0.0.2")).isTrue();
+        assertThat(admitted("10.0.0.1", "10.0.0.2")).containsExactly("10.0.0.1");
+
+        timer.advance(Duration.ofSeconds(3));
+        assertThat(waits("10.0.0.2")).isFalse();
+        assertThat(admitted("10.0.0.1", "10.0.0.2")).containsExactly("10.0.0.1");
+    }
+
+    @Test
+    void aFileThatHangsDoesNotDelayAnotherFile() throws Exception {
+        var hanging = new DenySpec(List.of("file:/hanging"));
+        updatesHang = true;
+        bindWithoutWaiting(hanging);
+        updatesHang = false;
+        bindWithoutWaiting(new AllowSpec(List.of(write("10.0.0.1"))), hanging);
+        joinUpdates();
+
+        assertThat(admitted("10.0.0.1")).isNotEmpty();
     }
 
     @Test
@@ -312,8 +348,20 @@ class ExternalListsTest {
         return "file:" + Files.writeString(directory.resolve("list"), text);
     }
 
-    /** Gives each filter to an application of its own. */
     private void bind(FilterSpec... filters) {
+        bindWithoutWaiting(filters);
+        await().atMost(Patience.PATIENCE)
+                .pollInterval(Duration.ofMillis(2))
+                .until(() -> lists.pending().isEmpty());
+    }
+
+    private boolean waits(String client) {
+        return FilterChain.compile(bound.upstreams().get(0).filters(), null, new ClientRates())
+                .awaitsList(IpLiteral.parse(client).orElseThrow(), "");
+    }
+
+    /** Gives each filter to an application of its own. */
+    private void bindWithoutWaiting(FilterSpec... filters) {
         bound = lists.bind(ProxySpec.of(
                 List.of(),
                 List.of(),
@@ -345,7 +393,7 @@ class ExternalListsTest {
     }
 
     private void start(Runnable update) {
-        Thread thread = new Thread(update);
+        Thread thread = new Thread(updatesHang ? () -> {} : update);
         thread.start();
         updates.add(thread);
     }

@@ -1,6 +1,7 @@
 package io.scrimplb.app.core.certificates;
 
 import io.scrimplb.app.core.process.CoreProblem;
+import io.scrimplb.app.core.process.PolledFile;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.proxy.spec.CertificateSpec;
 import java.time.Duration;
@@ -109,16 +110,8 @@ public final class CertificateFileWatcher implements AutoCloseable {
      */
     private static final class WatchedCertificate {
         private final CertificateFile file;
-        /**
-         * Fingerprint of the files when they were last loaded or reported as broken, so that unchanged files are not
-         * handled twice. Null before the first poll.
-         */
-        private @Nullable String judged;
-        /**
-         * The fingerprint of the files if they failed to load at the last poll. The failure has not been reported yet,
-         * because a write may have been in progress.
-         */
-        private @Nullable String doubtful;
+        /** A version is the fingerprint of the files, or the error message if they cannot be read. */
+        private final PolledFile<String> polled = new PolledFile<>();
 
         private @Nullable CertificateSpec inUse;
         private @Nullable String problem;
@@ -133,22 +126,26 @@ public final class CertificateFileWatcher implements AutoCloseable {
          * @param atOnce true to report errors immediately, as at startup
          */
         void poll(boolean atOnce) {
-            String seen;
-            CertificateFileContent.Usable usable;
+            CertificateFileContent content;
             try {
-                CertificateFileContent content = CertificateFileContent.read(file);
-                seen = content.fingerprint();
-                if (seen.equals(judged)) {
-                    doubtful = null;
-                    return;
-                }
-                usable = content.parse();
+                content = CertificateFileContent.read(file);
             } catch (CertificateFileException e) {
+                polled.observe(String.valueOf(e.getMessage()));
                 broken(e, atOnce);
                 return;
             }
-            judged = seen;
-            doubtful = null;
+            polled.observe(content.fingerprint());
+            if (polled.hasChanged()) {
+                try {
+                    use(content.parse());
+                } catch (CertificateFileException e) {
+                    broken(e, atOnce);
+                }
+            }
+        }
+
+        private void use(CertificateFileContent.Usable usable) {
+            polled.markHandled();
             problem = null;
             boolean renewed = inUse != null && !inUse.equals(usable.certificate());
             inUse = usable.certificate();
@@ -162,24 +159,10 @@ public final class CertificateFileWatcher implements AutoCloseable {
         }
 
         private void broken(CertificateFileException cause, boolean atOnce) {
-            String seen = String.valueOf(cause.getMessage());
-            try {
-                // The file may be only partly written. Report the error only after two consecutive polls see the same
-                // error and the same content.
-                seen += CertificateFileContent.read(file).fingerprint();
-            } catch (CertificateFileException unreadable) {
-                // Unreadable files have no fingerprint, so compare only the error message with that of the previous
-                // poll.
-            }
-            if (seen.equals(judged)) {
+            if (!polled.hasChanged() || !(atOnce || polled.isSettled())) {
                 return;
             }
-            if (!atOnce && !seen.equals(doubtful)) {
-                doubtful = seen;
-                return;
-            }
-            judged = seen;
-            doubtful = null;
+            polled.markHandled();
             problem = cause.file().equals(file.chain()) ? cause.reason() : cause.getMessage();
             LOG.warn(
                     "certificate {}: {}; {}; the file is read again when it changes",

@@ -1,10 +1,11 @@
 package io.scrimplb.app.core.config;
 
 import io.scrimplb.app.core.process.CoreProblem;
+import io.scrimplb.app.core.process.PolledFile;
 import io.scrimplb.app.core.process.Problems;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.membership.Role;
-import java.io.File;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,7 +20,7 @@ public final class ConfigurationWatch {
 
     private final LoadedConfig started;
     private final Role role;
-    private final Optional<File> file;
+    private final Optional<Path> file;
     private final Problems problems = new Problems();
     private final ReentrantLock loading = new ReentrantLock();
 
@@ -28,8 +29,7 @@ public final class ConfigurationWatch {
     private List<String> needRestart = List.of();
     private List<Problem> skipped;
     private boolean refused;
-    private long seen;
-    private long read;
+    private final PolledFile<FileStamp> polled = new PolledFile<>();
 
     /**
      * Creates the watch.
@@ -40,21 +40,24 @@ public final class ConfigurationWatch {
         this.started = started;
         this.role = role;
         // Watch only a regular file. The configuration may also come from a pipe, which cannot be read again.
-        this.file = started.file().map(Path::toFile).filter(File::isFile);
-        this.read = stamp();
+        this.file = started.file().filter(Files::isRegularFile);
+        markRead();
         this.skipped = started.skipped();
         publish();
     }
 
-    private long stamp() {
-        return file.map(one -> 31 * one.lastModified() + one.length()).orElse(0L);
+    private void markRead() {
+        if (file.isPresent()) {
+            polled.observe(FileStamp.of(file.get()));
+            polled.markHandled();
+        }
     }
 
     /** Reloads the configuration with {@link Reload#run} and updates the reported problems. */
     public Reload reload(Consumer<LoadedConfig> apply) {
         loading.lock();
         try {
-            read = stamp();
+            markRead();
             Reload result = Reload.run(started, role, apply.andThen(fresh -> skipped = fresh.skipped()));
             refused = !result.applied();
             errors = refused ? result.errors() : List.of();
@@ -77,10 +80,9 @@ public final class ConfigurationWatch {
             return;
         }
         try {
-            long before = seen;
-            seen = stamp();
-            if (seen == before && seen != read) {
-                read = seen;
+            polled.observe(FileStamp.of(file.get()));
+            if (polled.hasChanged() && polled.isSettled()) {
+                polled.markHandled();
                 errors = errorsOfFile();
                 publish();
             }

@@ -6,11 +6,7 @@ import io.scrimplb.app.core.config.ApplicationDirectory.Reading;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.SettingProblem;
 import io.scrimplb.app.model.problem.ValueOrigin;
-import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.BasicFileAttributes;
-import java.nio.file.attribute.FileTime;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -18,7 +14,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Stream;
@@ -83,21 +78,8 @@ final class DirectoryScan {
         this.clock = clock;
     }
 
-    /** File metadata used to detect a change without reading the file. */
-    private record Stamp(
-            Path file,
-            long size,
-            FileTime modified,
-            @Nullable Object fileKey) {
-
-        boolean isCurrent() {
-            Stamp now = stamp(file);
-            return size == now.size && modified.equals(now.modified) && Objects.equals(fileKey, now.fileKey);
-        }
-    }
-
     /** The result of a scan that found no problems. It is reused until a file is added, removed or modified. */
-    private record Cached(Reading reading, List<String> names, List<Stamp> stamps) {}
+    private record Cached(Reading reading, List<String> names, List<FileStamp> stamps) {}
 
     /**
      * What the previous scan found out about a file.
@@ -109,7 +91,7 @@ final class DirectoryScan {
      *     already been reported
      */
     private record KnownFile(
-            List<Stamp> stamps, FileReading latest, FileReading inForce, Optional<Instant> invalidSince) {}
+            List<FileStamp> stamps, FileReading latest, FileReading inForce, Optional<Instant> invalidSince) {}
 
     /**
      * Scans the directory. The first scan reports invalid files immediately. Later scans report an invalid file only
@@ -122,7 +104,7 @@ final class DirectoryScan {
         cached = null;
         validTexts = null;
         Instant now = clock.instant();
-        List<Stamp> stamps = new ArrayList<>(List.of(stamp(directory.path())));
+        List<FileStamp> stamps = new ArrayList<>(List.of(FileStamp.of(directory.path())));
         List<String> names = stamps.get(0).size() <= MAX_CACHED_DIRECTORY_BYTES ? names() : null;
         Reading reading = scanFiles(now);
         known.values().forEach(file -> stamps.addAll(file.stamps()));
@@ -147,8 +129,8 @@ final class DirectoryScan {
         return names == null ? null : Arrays.asList(names);
     }
 
-    private static boolean areCurrent(List<Stamp> stamps) {
-        for (Stamp stamp : stamps) {
+    private static boolean areCurrent(List<FileStamp> stamps) {
+        for (FileStamp stamp : stamps) {
             if (!stamp.isCurrent()) {
                 return false;
             }
@@ -257,7 +239,7 @@ final class DirectoryScan {
 
     private KnownFile scanFile(Path file, Optional<KnownFile> before, Instant now) {
         List<Path> named = before.map(known -> known.latest().named()).orElse(List.of());
-        List<Stamp> stamps = stamps(file, named);
+        List<FileStamp> stamps = stamps(file, named);
         boolean same = before.isPresent() && before.get().stamps().equals(stamps);
         boolean maybeChanged = stamps.stream()
                 .anyMatch(stamp -> Duration.between(stamp.modified().toInstant(), now)
@@ -296,7 +278,8 @@ final class DirectoryScan {
      * effect for {@link #SETTLE}. After that, we switch only if the new content defines at least one working
      * application.
      */
-    private KnownFile settle(List<Stamp> stamps, FileReading latest, FileReading inForce, Instant since, Instant now) {
+    private KnownFile settle(
+            List<FileStamp> stamps, FileReading latest, FileReading inForce, Instant since, Instant now) {
         if (!first && Duration.between(since, now).compareTo(SETTLE) < 0) {
             unsettled = true;
             return new KnownFile(stamps, latest, inForce, Optional.of(since));
@@ -327,19 +310,7 @@ final class DirectoryScan {
         return problems;
     }
 
-    private static List<Stamp> stamps(Path file, List<Path> named) {
-        return Stream.concat(Stream.of(file), named.stream())
-                .map(DirectoryScan::stamp)
-                .toList();
-    }
-
-    private static Stamp stamp(Path file) {
-        try {
-            BasicFileAttributes attributes = Files.readAttributes(file, BasicFileAttributes.class);
-            return new Stamp(file, attributes.size(), attributes.lastModifiedTime(), attributes.fileKey());
-        } catch (IOException unreadable) {
-            // The error is reported when the file is read.
-            return new Stamp(file, -1, FileTime.fromMillis(0), null);
-        }
+    private static List<FileStamp> stamps(Path file, List<Path> named) {
+        return Stream.concat(Stream.of(file), named.stream()).map(FileStamp::of).toList();
     }
 }

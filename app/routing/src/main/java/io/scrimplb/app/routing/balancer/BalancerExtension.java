@@ -19,7 +19,7 @@ import java.util.Optional;
 public interface BalancerExtension {
     /**
      * Lets this extension modify a spec before the proxy receives it, for example to add filters. Called on the control
-     * thread. It may wait a limited time for data that the spec needs; the previous spec stays in force meanwhile.
+     * thread. Only the first call, which precedes the opening of the ports, may block for a limited time.
      */
     default ProxySpec bind(ProxySpec spec) {
         return spec;
