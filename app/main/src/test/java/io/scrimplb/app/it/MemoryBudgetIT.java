@@ -78,7 +78,7 @@ class MemoryBudgetIT {
 
     /** One process takes all floods, so that whatever each flood leaves behind adds up. */
     @ParameterizedTest
-    @EnumSource(names = {"CONTAINER", "SHIPPED"})
+    @EnumSource(names = {"CONTAINER", "SHIPPED", "WHOLE_CONTAINER"})
     @Timeout(value = 10, unit = TimeUnit.MINUTES)
     void theShippedSettingsWithstandOneFloodAfterAnother(MemoryMode mode) throws Exception {
         withstand(mode, Flood.values()).process().awaitLog(EXHAUSTED);

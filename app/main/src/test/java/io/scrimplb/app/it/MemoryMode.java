@@ -12,7 +12,9 @@ enum MemoryMode {
     /** The default in a container of 192 MB. */
     CONTAINER(144, 192),
     /** The default on a machine of 512 MB, and in a container of 256 MB. */
-    SHIPPED(192, 256);
+    SHIPPED(192, 256),
+    /** A configured limit that is equal to the limit of the container. */
+    WHOLE_CONTAINER(192, 192);
 
     final long bytes;
 
@@ -26,8 +28,9 @@ enum MemoryMode {
 
     /** Prepares the rig for its next process, and returns the plan that the launcher would choose for that process. */
     MemoryPlan prepare(Rig rig) throws IOException {
+        OptionalLong configured = this == WHOLE_CONTAINER ? OptionalLong.of(bytes) : OptionalLong.empty();
         return groupBytes > 0 && rig.confineNext(groupBytes)
-                ? MemoryPlan.ofContainer(Role.LOAD_BALANCER, OptionalLong.empty(), groupBytes)
+                ? MemoryPlan.ofContainer(Role.LOAD_BALANCER, configured, groupBytes)
                 : MemoryPlan.of(Role.LOAD_BALANCER, OptionalLong.of(bytes), 0);
     }
 }

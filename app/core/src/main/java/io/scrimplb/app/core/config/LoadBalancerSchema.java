@@ -146,7 +146,7 @@ final class LoadBalancerSchema {
                                             + " prints. 'auto' uses a quarter of the machine's memory (at least"
                                             + " 192m, at most 1g), or half of it (at most 128m) if the machine has less"
                                             + " than 384m. In a container with a memory limit, 'auto' uses three"
-                                            + " quarters of that limit.")
+                                            + " quarters of that limit, and a higher value is reduced to that.")
                             .defaultsTo("auto")),
             "Limits on the resources that clients can use.");
 

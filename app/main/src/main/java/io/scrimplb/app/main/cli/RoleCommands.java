@@ -8,6 +8,7 @@ import io.scrimplb.app.core.config.StaticBackendLimit;
 import io.scrimplb.app.core.config.TlsConfig;
 import io.scrimplb.app.core.process.jvm.MemoryPlan;
 import io.scrimplb.membership.Role;
+import io.scrimplb.proxy.transport.MemoryBudget;
 import java.util.Optional;
 import java.util.OptionalLong;
 import org.slf4j.LoggerFactory;
@@ -104,14 +105,22 @@ record RoleCommands(CommandContext context) {
                                 .orElse("Let's Encrypt: https://letsencrypt.org/repository/"));
     }
 
-    /** Logs a warning if the JVM's maximum heap is too large for the configured memory limit. */
+    /** Logs a message if the JVM's maximum heap does not correspond to the configured memory limit. */
     private static void checkHeap(OptionalLong limit) {
-        if (limit.isPresent()
-                && Runtime.getRuntime().maxMemory()
-                        > MemoryPlan.of(Role.LOAD_BALANCER, limit, 0).heapBytes()) {
+        if (limit.isEmpty()) {
+            return;
+        }
+        long configuredHeap = MemoryPlan.of(Role.LOAD_BALANCER, limit, 0).heapBytes();
+        boolean sizedForContainer = System.getProperty(MemoryBudget.SOCKET_BYTES_PROPERTY) != null;
+        if (Runtime.getRuntime().maxMemory() > configuredHeap) {
             LoggerFactory.getLogger(RoleCommands.class)
                     .warn("this JVM is not restricted to limits.memory: start it with the options that"
                             + " 'scrimp jvm-options lb' prints");
+        } else if (sizedForContainer
+                && MemoryPlan.ofThisMachine(Role.LOAD_BALANCER, limit).heapBytes() < configuredHeap) {
+            LoggerFactory.getLogger(RoleCommands.class)
+                    .info("using less memory than limits.memory allows, because a quarter of the memory limit of this"
+                            + " container or service is kept for sockets; raise that limit to use more");
         }
     }
 }

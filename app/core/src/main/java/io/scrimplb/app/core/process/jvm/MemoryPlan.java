@@ -94,12 +94,6 @@ public record MemoryPlan(
     /** The minimum for buffers outside the small mode. It holds the windows of a few fast transfers on long lines. */
     private static final long LONG_LINE_BUFFER_BYTES = 40 * MB;
 
-    /**
-     * With a configured memory limit, socket buffers get at least this much of a container, and at least a sixth of it.
-     * Ordinary traffic then works even if the limit leaves no room for them.
-     */
-    private static final long LEAST_SOCKET_BYTES = 32 * MB;
-
     /** Resident memory of the native QUIC library and the HTTP/3 classes. */
     private static final long HTTP3_BYTES = 8 * MB;
 
@@ -132,10 +126,7 @@ public record MemoryPlan(
      */
     public static MemoryPlan of(Role role, OptionalLong limitBytes, long machineBytes) {
         long limit = limitBytes.orElseGet(() -> automatic(role, machineBytes));
-        return divide(role, limit, limit >= OPTIMIZING_FROM);
-    }
-
-    private static MemoryPlan divide(Role role, long limit, boolean optimizing) {
+        boolean optimizing = limit >= OPTIMIZING_FROM;
         Baseline needs = Baseline.of(role);
         long compiler = Math.min(OPTIMIZING_BYTES, Math.max(0, limit - COMPILER_DEDUCTED_FROM));
         long rest = wholeMegabytes(Math.max(0, limit - needs.fixed() - compiler));
@@ -176,22 +167,17 @@ public record MemoryPlan(
     }
 
     /**
-     * Creates a plan for a process in a memory control group. By default, a load balancer takes three
-     * quarters of the group's limit. The rest is left for socket buffers, which the kernel charges to the same group.
+     * Creates a plan for a process in a memory control group. A load balancer takes at most three quarters of the
+     * group's limit, even if its configured limit is higher. The rest is left for sockets, which the kernel charges to
+     * the same group.
      */
     public static MemoryPlan ofContainer(Role role, OptionalLong limitBytes, long containerBytes) {
         if (role == Role.BACKEND) {
             return of(role, limitBytes, containerBytes);
         }
-        long defaultLimit = containerBytes / 4 * 3;
-        long limit = Math.max(Baseline.of(role).total(), limitBytes.orElse(defaultLimit));
-        long sockets = socketBudget(containerBytes - limit);
-        if (limitBytes.isPresent()) {
-            sockets = Math.max(sockets, Math.max(LEAST_SOCKET_BYTES, containerBytes / 6));
-        }
-        // A small container has no room for the optimizing compiler, even if the configured limit is high enough.
-        boolean optimizing = Math.min(limit, defaultLimit) >= OPTIMIZING_FROM;
-        return divide(role, limit, optimizing).withSockets(sockets);
+        long most = containerBytes / 4 * 3;
+        long limit = Math.max(Baseline.of(role).total(), Math.min(most, limitBytes.orElse(most)));
+        return of(role, OptionalLong.of(limit), containerBytes).withSockets(socketBudget(containerBytes - limit));
     }
 
     /**

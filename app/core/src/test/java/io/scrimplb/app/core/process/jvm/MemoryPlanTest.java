@@ -60,7 +60,7 @@ class MemoryPlanTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"128, 32", "192, 32", "3072, 512"})
+    @CsvSource({"128, 16", "192, 32", "3072, 512"})
     void socketBuffersGrowWithAContainerThatIsGivenEntirelyToTheProcess(long container, long sockets) {
         MemoryPlan plan = MemoryPlan.ofContainer(Role.LOAD_BALANCER, OptionalLong.of(container * MB), container * MB);
 
@@ -102,10 +102,13 @@ class MemoryPlanTest {
         }
     }
 
-    @Test
-    void aSmallContainerKeepsTheConfiguredHeapButNotTheOptimizingCompiler() {
-        assertThat(MemoryPlan.ofContainer(Role.LOAD_BALANCER, OptionalLong.of(192 * MB), 192 * MB))
-                .isEqualTo(new MemoryPlan(90 * MB, 30 * MB, 0, false, 32 * MB, 18 * MB));
+    @ParameterizedTest
+    @CsvSource({"192, 128, 42, 42", "192, 160, 54, 32", "192, 192, 54, 32", "192, 1024, 54, 32", "256, 256, 90, 42"})
+    void aConfiguredLimitLeavesAQuarterOfTheContainerForSockets(long container, long limit, long heap, long sockets) {
+        MemoryPlan plan = MemoryPlan.ofContainer(Role.LOAD_BALANCER, OptionalLong.of(limit * MB), container * MB);
+
+        assertThat(plan.heapBytes()).isEqualTo(heap * MB);
+        assertThat(plan.socketBytes()).isEqualTo(sockets * MB);
     }
 
     @Test
