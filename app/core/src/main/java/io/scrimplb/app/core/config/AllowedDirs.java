@@ -40,8 +40,7 @@ public record AllowedDirs(Optional<List<Path>> only, List<Path> configured) {
      * entry for {@code /srv/site}, anyone who can write to {@code /srv} could expose {@code /etc} through a symlink.
      */
     AllowedDirs with(Path named) {
-        return only.filter(
-                        all -> all.stream().noneMatch(one -> named.startsWith(one) || named.startsWith(resolved(one))))
+        return only.filter(all -> !startsWithAny(named, all))
                 .map(all -> new AllowedDirs(
                         Optional.of(
                                 Stream.concat(all.stream(), Stream.of(named)).toList()),
@@ -55,7 +54,17 @@ public record AllowedDirs(Optional<List<Path>> only, List<Path> configured) {
      * turning its upload directory into a link.
      */
     public AllowedDirs forStorage(Path named) {
-        return only.isEmpty() && configured.stream().anyMatch(named::startsWith) ? of(configured) : this;
+        return only.isEmpty() && startsWithAny(named, configured) ? of(configured) : this;
+    }
+
+    /** Returns whether {@code named} is inside an allowed directory without following its symbolic links. */
+    boolean containsAsWritten(Path named) {
+        return only.isEmpty() || startsWithAny(named, only.get());
+    }
+
+    private static boolean startsWithAny(Path named, List<Path> directories) {
+        return directories.stream()
+                .anyMatch(directory -> named.startsWith(directory) || named.startsWith(resolved(directory)));
     }
 
     /**

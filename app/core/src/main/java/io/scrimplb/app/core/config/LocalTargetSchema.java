@@ -250,7 +250,7 @@ final class LocalTargetSchema {
      */
     static void checkAllowed(Values application, AllowedDirs allowed, ProblemList problems) {
         for (Values entry : application.find(SettingsSchema.OWN_FILTERS).orElse(List.of())) {
-            FilterSchema.listFiles(entry).forEach((file, key) -> checkPath(entry, key, file, allowed, problems));
+            FilterSchema.listFiles(entry).forEach((file, key) -> checkListFile(entry, key, file, allowed, problems));
         }
         for (SocketAddress address : application.find(ADDRESS).orElse(List.of())) {
             if (address instanceof UnixDomainSocketAddress socket) {
@@ -277,6 +277,23 @@ final class LocalTargetSchema {
                                 + " application to the configuration file");
             }
         });
+    }
+
+    /**
+     * Also refuses a link that leads into an allowed directory from outside. The load balancer would trust such a path
+     * as the operator's choice, and follow the link even after its target has been changed.
+     */
+    private static void checkListFile(Values entry, Key<?> key, Path file, AllowedDirs allowed, ProblemList problems) {
+        if (allowed.containsAsWritten(file)) {
+            checkPath(entry, key, file, allowed, problems);
+        } else {
+            problems.add(
+                    entry,
+                    key,
+                    QuotedText.quote(PathText.of(file))
+                            + " is not within backend-config.allowed-dirs; add its directory to that list and restart"
+                            + " Scrimp LB or, if it is a symbolic link, use the path of the file itself");
+        }
     }
 
     private static void checkPath(Values values, Key<?> key, Path path, AllowedDirs allowed, ProblemList problems) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.scrimplb.proxy.spec.AllowSpec;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -77,6 +78,26 @@ final class ProxyNetworksTest {
                         .withText("{port: 80, filters: [{deny: 'file:" + list + "'}]}")
                         .errors())
                 .hasSize(errors);
+    }
+
+    @Test
+    void anApplicationFileCannotReachAListThroughALinkOutsideAllowedDirs(@TempDir Path apps, @TempDir Path allowed)
+            throws Exception {
+        Path link = Files.createSymbolicLink(apps.resolve("link"), allowed);
+        var file = new ApplicationDirectory(apps, List.of(allowed), List.of())
+                .create("web")
+                .withText("{port: 80, filters: [{deny: 'file:" + link.resolve("list") + "'}]}");
+
+        assertThat(file.errors()).singleElement().asString().contains("use the path of the file itself");
+    }
+
+    @Test
+    void aListIsAlsoConfinedUnderTheRealPathOfAnAllowedDirectory(@TempDir Path other, @TempDir Path real)
+            throws Exception {
+        var allowed = AllowedDirs.unrestricted(List.of(Files.createSymbolicLink(other.resolve("link"), real)));
+
+        assertThat(allowed.forStorage(real.toRealPath().resolve("list")).contains(other))
+                .isFalse();
     }
 
     private static List<?> allowing(String networks) {
