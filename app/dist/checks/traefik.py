@@ -43,6 +43,14 @@ CASES = [
     (200, "GET https auth /", login("anna:secret")),
     (200, "GET https auth /", login("ben:other")),
     (200, "POST https auth /hook/a", {}),
+    (302, "GET http shared /a?b=c", {}),
+    (307, "POST http shared /admin", {}),
+    (307, "HEAD http shared /", {}),
+    (200, "GET https shared /admi", {}),
+    *[(401, "GET https shared " + path, {}) for path in ("/admin", "/admin2", "/admin.php/a")],
+    (200, "GET https shared /admin/a", login("anna:secret")),
+    (200, "GET https shared /everywhere/a", {}),
+    (200, "GET https priority /", {}),
     (200, "GET https allow /", {}),
     (403, "GET https deny /", {"X-Forwarded-For": "192.0.2.1"}),
     (401, "GET https late /", {}),
@@ -76,9 +84,9 @@ def ask(address, request, headers):
         lines = [line for line in lines if line != "vary: Accept-Encoding"]
     if body.startswith(b"application got"):
         return response.status, lines + body.decode().strip().splitlines()
-    # Each proxy has its own error pages and its own realm.
+    # Each proxy has its own error pages, and only ours announces the character set of passwords.
     kept = ("location", "www-authenticate", "access-control-")
-    return response.status, [line.split(" realm=")[0] for line in lines if line.startswith(kept)]
+    return response.status, [line.split(", charset=")[0] for line in lines if line.startswith(kept)]
 
 
 def main(mode, address=None):

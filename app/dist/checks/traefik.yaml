@@ -92,3 +92,46 @@ services:
       - traefik.http.routers.headers.middlewares=first,second
       - traefik.http.routers.cors.rule=Host(`cors.example.com`)
       - traefik.http.routers.cors.middlewares=cors
+  site:
+    <<: *application
+    labels:
+      - traefik.enable=true
+      - traefik.http.routers.site.rule=Host(`shared.example.com`)
+      - traefik.http.routers.site.entrypoints=websecure
+      - traefik.http.routers.site-http.rule=Host(`shared.example.com`)
+      - traefik.http.routers.site-http.entrypoints=web
+      - traefik.http.routers.site-http.middlewares=temporary
+      - traefik.http.middlewares.temporary.redirectscheme.scheme=https
+  admin:
+    <<: *application
+    labels:
+      - traefik.enable=true
+      - traefik.http.routers.admin.rule=Host(`shared.example.com`) && PathPrefix(`/admin`)
+      - traefik.http.routers.admin.entrypoints=websecure
+      - traefik.http.routers.admin.middlewares=admins
+      - traefik.http.middlewares.admins.basicauth.users=anna:$$apr1$$rfxpN3Vi$$cbVxIMrEBfobWLmHO9hAP.
+      - traefik.http.middlewares.admins.basicauth.realm=Back office
+      - traefik.http.middlewares.admins.basicauth.headerField=X-Test-User
+  everywhere:
+    <<: *application
+    labels:
+      - traefik.enable=true
+      - traefik.http.routers.everywhere.rule=PathPrefix(`/everywhere`)
+      - traefik.http.routers.everywhere.priority=1000
+      - traefik.http.routers.everywhere.middlewares=everywhere
+      - traefik.http.middlewares.everywhere.headers.customRequestHeaders.X-Test-Router=everywhere
+  fallback:
+    <<: *application
+    labels:
+      - traefik.enable=true
+      - traefik.http.routers.fallback.rule=Host(`priority.example.com`)
+      - traefik.http.routers.fallback.priority=1
+      - traefik.http.routers.fallback.middlewares=fallback
+      - traefik.http.middlewares.fallback.headers.customRequestHeaders.X-Test-Router=fallback
+  preferred:
+    <<: *application
+    labels:
+      - traefik.enable=true
+      - traefik.http.routers.preferred.rule=Host(`priority.example.com`)
+      - traefik.http.routers.preferred.middlewares=preferred
+      - traefik.http.middlewares.preferred.headers.customRequestHeaders.X-Test-Router=preferred

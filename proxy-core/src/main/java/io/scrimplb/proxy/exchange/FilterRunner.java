@@ -2,6 +2,7 @@ package io.scrimplb.proxy.exchange;
 
 import io.scrimplb.proxy.filter.ErrorPagesFilter;
 import io.scrimplb.proxy.filter.FilterChain;
+import io.scrimplb.proxy.filter.HttpsRedirectFilter;
 import io.scrimplb.proxy.filter.LogFilter;
 import io.scrimplb.proxy.filter.ParsedRequest;
 import io.scrimplb.proxy.filter.RequestFilter;
@@ -440,8 +441,8 @@ final class FilterRunner extends ParsedRequest {
     }
 
     @Override
-    public boolean hasPlainRoute() {
-        return router.findsPlainRoute(head(), stream().listener(), snapshot());
+    public HttpsRedirectFilter.Kind httpsRedirect() {
+        return router.httpsRedirect(head(), stream().listener(), snapshot());
     }
 
     private ResponsePipeline pipeline() {

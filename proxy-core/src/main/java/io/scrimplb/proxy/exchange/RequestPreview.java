@@ -3,6 +3,7 @@ package io.scrimplb.proxy.exchange;
 import io.scrimplb.proxy.balance.RequestView;
 import io.scrimplb.proxy.filter.ErrorPagesFilter;
 import io.scrimplb.proxy.filter.FilterChain;
+import io.scrimplb.proxy.filter.HttpsRedirectFilter;
 import io.scrimplb.proxy.filter.LogFilter;
 import io.scrimplb.proxy.filter.ParsedRequest;
 import io.scrimplb.proxy.filter.RequestFilter;
@@ -246,8 +247,8 @@ public final class RequestPreview extends ParsedRequest {
     }
 
     @Override
-    public boolean hasPlainRoute() {
-        return new RequestRouter().findsPlainRoute(head, listener, snapshot);
+    public HttpsRedirectFilter.Kind httpsRedirect() {
+        return new RequestRouter().httpsRedirect(head, listener, snapshot);
     }
 
     @Override

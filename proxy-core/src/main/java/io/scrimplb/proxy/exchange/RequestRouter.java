@@ -1,6 +1,7 @@
 package io.scrimplb.proxy.exchange;
 
 import io.scrimplb.proxy.filter.AcmeChallengeFilter;
+import io.scrimplb.proxy.filter.HttpsRedirectFilter;
 import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.http.RequestHead;
 import io.scrimplb.proxy.http.RequestPath;
@@ -66,10 +67,15 @@ final class RequestRouter {
         return found;
     }
 
-    /** Returns whether the request's route is exempt from the listener's redirect to HTTPS. */
-    boolean findsPlainRoute(RequestHead head, ListenerHandle listener, Snapshot snapshot) {
+    /** Returns the kind of redirect to HTTPS that the request's route asks for. */
+    HttpsRedirectFilter.Kind httpsRedirect(RequestHead head, ListenerHandle listener, Snapshot snapshot) {
         Route found = find(head, listener, snapshot);
-        return found != null && found.plain();
+        if (found != null && found.plain()) {
+            return HttpsRedirectFilter.Kind.NONE;
+        }
+        return found != null && found.filters() != null && found.filters().redirectsTemporarily()
+                ? HttpsRedirectFilter.Kind.TEMPORARY
+                : HttpsRedirectFilter.Kind.PERMANENT;
     }
 
     /**

@@ -555,4 +555,14 @@ public final class FilterChain {
     public RequestFilter get(int index) {
         return filters[index];
     }
+
+    /** Returns whether the chain contains a {@link TemporaryRedirect}. */
+    public boolean redirectsTemporarily() {
+        for (RequestFilter filter : filters) {
+            if (filter instanceof TemporaryRedirect) {
+                return true;
+            }
+        }
+        return false;
+    }
 }

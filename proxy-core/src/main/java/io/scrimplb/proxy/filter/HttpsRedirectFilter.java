@@ -6,6 +6,13 @@ import org.jspecify.annotations.Nullable;
 
 /** Redirects HTTP requests to HTTPS, unless their route allows plain HTTP. */
 public final class HttpsRedirectFilter implements RequestFilter {
+    /** The kind of redirect that a route asks for. */
+    public enum Kind {
+        NONE,
+        TEMPORARY,
+        PERMANENT
+    }
+
     private static final int HTTPS_PORT = 443;
     private static final int UNPRIVILEGED_HTTP_PORT = 8080;
     private static final int UNPRIVILEGED_HTTPS_PORT = 8443;
@@ -33,14 +40,15 @@ public final class HttpsRedirectFilter implements RequestFilter {
     @Override
     public @Nullable LocalReply apply(FilteredRequest filtered) {
         ParsedRequest request = ParsedRequest.of(filtered);
-        return request.isHttps() || request.hasPlainRoute() ? null : redirect(request.head());
+        Kind kind = request.isHttps() ? Kind.NONE : request.httpsRedirect();
+        return kind == Kind.NONE ? null : redirect(request.head(), kind);
     }
 
     /**
      * Returns a redirect to HTTPS with the same host, path and query. A crafted path cannot send the client to another
      * host, because the URL starts with the host that the parser has validated.
      */
-    LocalReply redirect(RequestHead head) {
+    LocalReply redirect(RequestHead head, Kind kind) {
         if (head.hostEnd == head.hostStart) {
             return HOST_NEEDED;
         }
@@ -59,8 +67,13 @@ public final class HttpsRedirectFilter implements RequestFilter {
         if (!asterisk) {
             location.append(head.text(head.pathStart, head.targetEnd));
         }
-        // A 308 makes the client preserve the request method (RFC 9110, 15.4).
-        int status = head.methodIs("GET") || head.methodIs("HEAD") ? 301 : 308;
+        // A 307 or 308 makes the client preserve the request method (RFC 9110, 15.4).
+        int status;
+        if (kind == Kind.TEMPORARY) {
+            status = head.methodIs("GET") ? 302 : 307;
+        } else {
+            status = head.methodIs("GET") || head.methodIs("HEAD") ? 301 : 308;
+        }
         return LocalReply.of(status, "text/plain", "redirecting to https\n")
                 .withHeader("Location", location.toString());
     }

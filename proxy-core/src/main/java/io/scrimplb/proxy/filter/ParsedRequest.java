@@ -97,11 +97,8 @@ public abstract class ParsedRequest implements FilteredRequest {
     /** Sets the pages for the proxy's own errors. */
     public abstract void useErrorPages(ErrorPagesFilter pages);
 
-    /**
-     * Returns whether the request matches a route that {@linkplain io.scrimplb.proxy.spec.RouteSpec#plain allows plain
-     * HTTP}, and so must not be redirected to HTTPS.
-     */
-    public abstract boolean hasPlainRoute();
+    /** Returns the kind of redirect to HTTPS that the request's route asks for. */
+    public abstract HttpsRedirectFilter.Kind httpsRedirect();
 
     /** Returns the time of the current event, as a {@link System#nanoTime()} value. */
     public abstract long nowNanos();

@@ -24,7 +24,9 @@ final class HttpsRedirectFilterTest {
         RequestHead head = new RequestHead();
         assertThat(head.parse(bytes, bytes.length, LimitSpec.defaults())).isNull();
 
-        byte[] reply = new HttpsRedirectFilter(plainPort, port).redirect(head).render(false, "1", true, true);
+        byte[] reply = new HttpsRedirectFilter(plainPort, port)
+                .redirect(head, HttpsRedirectFilter.Kind.PERMANENT)
+                .render(false, "1", true, true);
 
         assertThat(new String(reply, StandardCharsets.US_ASCII)).contains("Location: " + location + "\r\n");
     }

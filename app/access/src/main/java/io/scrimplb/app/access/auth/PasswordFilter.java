@@ -17,12 +17,8 @@ import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Implements HTTP Basic authentication (RFC 7617). The application receives the user name but never the password. */
+/** Implements HTTP Basic authentication (RFC 7617). By default, the application receives only the user name. */
 final class PasswordFilter implements RequestFilter {
-
-    private static final LocalReply UNAUTHORIZED = new LocalReply(
-                    401, ErrorCause.UNAUTHORIZED, "this page requires a user name and password", 0)
-            .withHeader("WWW-Authenticate", "Basic realm=\"restricted\", charset=\"UTF-8\"");
 
     private static final LocalReply TOO_MANY =
             new LocalReply(429, ErrorCause.RATE_LIMIT, "too many login attempts - please try again soon", 5);
@@ -38,15 +34,26 @@ final class PasswordFilter implements RequestFilter {
     private final PasswordChecks checks;
     private final Map<String, User> users = new HashMap<>();
     private final List<String> hashes;
+    private final LocalReply unauthorized;
 
     PasswordFilter(AuthSpec rule, PasswordChecks checks) {
         this.rule = rule;
         this.checks = checks;
         this.hashes = rule.users().values().stream().sorted().toList();
+        String realm = inUtf8(rule.basic().realm()).replace("\\", "\\\\").replace("\"", "\\\"");
+        this.unauthorized = new LocalReply(
+                        401, ErrorCause.UNAUTHORIZED, "this page requires a user name and password", 0)
+                .withHeader("WWW-Authenticate", "Basic realm=\"" + realm + "\", charset=\"UTF-8\"");
         rule.users().forEach((name, hash) -> {
-            String inUtf8 = new String(name.getBytes(StandardCharsets.UTF_8), StandardCharsets.ISO_8859_1);
-            users.put(name, new User(inUtf8, hash, identity(name, hash), HeaderEdit.set(AuthSpec.USER_HEADER, inUtf8)));
+            String encoded = inUtf8(name);
+            users.put(
+                    name, new User(encoded, hash, identity(name, hash), HeaderEdit.set(AuthSpec.USER_HEADER, encoded)));
         });
+    }
+
+    /** Encodes text for a header value, in which each character represents one byte. */
+    private static String inUtf8(String text) {
+        return new String(text.getBytes(StandardCharsets.UTF_8), StandardCharsets.ISO_8859_1);
     }
 
     private static byte[] identity(String name, String hash) {
@@ -57,7 +64,7 @@ final class PasswordFilter implements RequestFilter {
     public @Nullable LocalReply apply(FilteredRequest request) {
         BasicCredentials sent = credentials(request);
         if (sent == null) {
-            return UNAUTHORIZED;
+            return unauthorized;
         }
         User user = users.get(sent.user());
         PasswordChecks.Guess guess = guess(sent, request.client());
@@ -94,8 +101,10 @@ final class PasswordFilter implements RequestFilter {
         return values.size() == 1 ? BasicCredentials.parse(values.get(0)) : null;
     }
 
-    private static @Nullable LocalReply pass(User user, FilteredRequest request) {
-        request.editRequest(AuthGuard.NO_PASSWORD);
+    private @Nullable LocalReply pass(User user, FilteredRequest request) {
+        if (!rule.basic().forwardsPassword()) {
+            request.editRequest(AuthGuard.NO_PASSWORD);
+        }
         request.editRequest(user.header);
         ParsedRequest.of(request).setUser("Basic", user.name);
         return null;
@@ -121,7 +130,7 @@ final class PasswordFilter implements RequestFilter {
         public void accept(Passwords.Verdict verdict) {
             suspended.resume(request -> switch (verdict) {
                 case RIGHT -> pass(Objects.requireNonNull(user), request);
-                case WRONG -> UNAUTHORIZED;
+                case WRONG -> unauthorized;
                 case TOO_MANY -> TOO_MANY;
                 case BUSY -> Login.UNAVAILABLE;
             });
@@ -135,7 +144,7 @@ final class PasswordFilter implements RequestFilter {
     @Override
     public @Nullable LocalReply preview(FilteredRequest request) {
         if (credentials(request) == null) {
-            return UNAUTHORIZED;
+            return unauthorized;
         }
         ParsedRequest.of(request)
                 .explain(() -> "continues only if the password is correct (this preview assumes that it is)");

@@ -396,4 +396,16 @@ final class PasswordTest {
                 .contains("unless")
                 .doesNotContain("sesame");
     }
+
+    @Test
+    void aForwardedPasswordReachesItsOwnersApplicationButNoTenant() throws Exception {
+        site.configure("'filters': [{'auth': {'forward-password': true, 'users': {'anna': '" + HASH + "'}}}]");
+        site.operator("app", "a.test/", "'compress': false");
+        site.tenant("shop", "shop.test/", "'compress': false");
+
+        assertThat(site.get("a.test/", ANNA).status()).isEqualTo(200);
+        assertThat(site.last().values("Authorization")).hasSize(1);
+        assertThat(site.get("shop.test/", ANNA).status()).isEqualTo(200);
+        assertThat(site.last().values("Authorization")).isEmpty();
+    }
 }

@@ -2,7 +2,6 @@ package io.scrimplb.app.agent.containers;
 
 import io.scrimplb.app.agent.catalogue.AgentProblem;
 import io.scrimplb.app.agent.config.DockerConfig;
-import io.scrimplb.app.agent.containers.TraefikDefinitions.Definition;
 import io.scrimplb.app.agent.containers.engine.Container;
 import io.scrimplb.app.core.config.ApplicationDefaults;
 import io.scrimplb.app.core.config.ApplicationDefinition;
@@ -102,8 +101,7 @@ record ContainerLabels(
      */
     private static final Map<String, String> PATIENT = Map.of("queue-size", "1000", "queue-timeout", "30s");
 
-    /** @param shared the Traefik middlewares that other containers define */
-    static ContainerLabels read(Container container, DockerConfig config, Map<String, List<Definition>> shared) {
+    static ContainerLabels read(Container container, DockerConfig config, TraefikNeighbours neighbours) {
         Map<String, String> own = new HashMap<>();
         container.labels().forEach((label, value) -> {
             if (label.startsWith(PREFIX)) {
@@ -117,9 +115,10 @@ record ContainerLabels(
                 || "true".equalsIgnoreCase(container.labels().get(COMPOSE + "oneoff"))) {
             return NONE;
         }
-        String name = name(container, own.get(NAME), "");
-        Translation traefik =
-                config.readsTraefik() ? new TraefikLabels(container).translate(config, name, shared) : Translation.NONE;
+        String name = name(container);
+        Translation traefik = config.readsTraefik()
+                ? new TraefikLabels(container).translate(config, name, neighbours)
+                : Translation.NONE;
         boolean virtualHost =
                 config.labels().contains(DockerConfig.Labels.VIRTUAL_HOST) && traefik.equals(Translation.NONE);
         Translation foreign =
@@ -257,6 +256,10 @@ record ContainerLabels(
     /** Returns whether any label sets one of the given keys or a value nested under it. */
     private static boolean has(Map<String, String> labels, Set<String> keys) {
         return labels.keySet().stream().anyMatch(label -> keys.contains(label.split("[.\\[]", -1)[0]));
+    }
+
+    static String name(Container container) {
+        return name(container, container.labels().get(PREFIX + NAME), "");
     }
 
     /**

@@ -5,6 +5,7 @@ import io.scrimplb.app.agent.config.DockerConfig;
 import io.scrimplb.app.agent.containers.ContainerLabels.Labelled;
 import io.scrimplb.app.agent.containers.ContainerNetworks.Way;
 import io.scrimplb.app.agent.containers.TraefikDefinitions.Definition;
+import io.scrimplb.app.agent.containers.TraefikNeighbours.Neighbour;
 import io.scrimplb.app.agent.containers.engine.Container;
 import io.scrimplb.app.agent.containers.engine.Container.State;
 import io.scrimplb.app.agent.containers.engine.Image;
@@ -87,8 +88,14 @@ final class ContainerTable {
         private Image image;
         private ContainerLabels labels = ContainerLabels.NONE;
 
-        /** The Traefik middlewares of other containers with which the labels were read. */
+        /**
+         * The Traefik middlewares that this container uses and other containers define. If a definition changes, this
+         * container's labels must be translated again.
+         */
         private Map<String, List<Definition>> shared = Map.of();
+
+        /** This container's Traefik routers, or null if its routes do not come from Traefik's labels. */
+        private @Nullable Neighbour routers;
 
         /** Describes the routes that are withheld until the operator confirms them. */
         private List<String> unconfirmed = List.of();
@@ -268,6 +275,7 @@ final class ContainerTable {
         entry.container = container;
         entry.outdated = false;
         if (isNew
+                || (entry.routers != null && before.state() != container.state())
                 || !before.name().equals(container.name())
                 || !before.exposed().equals(container.exposed())
                 || !before.exposedUdp().equals(container.exposedUdp())
@@ -307,7 +315,10 @@ final class ContainerTable {
     }
 
     void remove(String id) {
-        entries.remove(id);
+        Entry removed = entries.remove(id);
+        if (removed != null) {
+            followRouters(removed.routers, null);
+        }
         if (middlewares.remove(id)) {
             followMiddlewares();
         }
@@ -315,7 +326,36 @@ final class ContainerTable {
 
     private void readLabels(Entry entry) {
         entry.shared = config.readsTraefik() ? middlewares.usedBy(entry.container) : Map.of();
-        ContainerLabels labels = InheritedLabels.read(entry.container, entry.image, config, entry.shared);
+        var alone = new TraefikNeighbours(entry.shared, List.of());
+        ContainerLabels labels = InheritedLabels.read(entry.container, entry.image, config, alone);
+        Neighbour before = entry.routers;
+        entry.routers = Neighbour.of(InheritedLabels.own(entry.container, entry.image), labels, config, alone)
+                .orElse(null);
+        setLabels(entry, entry.routers == null ? labels : readAmongNeighbours(entry, entry.routers));
+        followRouters(before, entry.routers);
+    }
+
+    private ContainerLabels readAmongNeighbours(Entry entry, Neighbour own) {
+        List<Neighbour> neighbours = entries.values().stream()
+                .flatMap(other -> Stream.ofNullable(other.routers))
+                .filter(other -> other.affects(own))
+                .sorted(Comparator.comparing(other -> other.container().name()))
+                .toList();
+        return InheritedLabels.read(
+                entry.container, entry.image, config, new TraefikNeighbours(entry.shared, neighbours));
+    }
+
+    /** Updates the containers that are affected by a change to another container's Traefik routers. */
+    private void followRouters(@Nullable Neighbour before, @Nullable Neighbour after) {
+        for (Entry entry : entries.values()) {
+            Neighbour own = entry.routers;
+            if (own != null && ((before != null && before.affects(own)) || (after != null && after.affects(own)))) {
+                setLabels(entry, readAmongNeighbours(entry, own));
+            }
+        }
+    }
+
+    private void setLabels(Entry entry, ContainerLabels labels) {
         boolean allowed =
                 labels.kind() == Translation.Kind.OTHER || config.traefikConfirmed() || confirmation.isGiven();
         entry.unconfirmed = allowed

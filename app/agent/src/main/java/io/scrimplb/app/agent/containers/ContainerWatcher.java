@@ -463,7 +463,8 @@ public final class ContainerWatcher implements AutoCloseable {
         if (config.trustImages()
                 || container.image().isEmpty()
                 || (!definesMiddlewares
-                        && ContainerLabels.read(container, config, Map.of()).isEmpty())) {
+                        && ContainerLabels.read(container, config, TraefikNeighbours.NONE)
+                                .isEmpty())) {
             return CompletableFuture.completedFuture(Image.NONE);
         }
         return table.imageOf(container)

@@ -41,11 +41,10 @@ final class TraefikLabels {
 
     /**
      * Traefik router settings that are ignored rather than rejected, because they do not affect access control.
-     * Examples are the certificate settings (Scrimp manages certificates itself) and {@code priority} (Scrimp ranks
-     * routes by path length).
+     * An example is the certificate settings (Scrimp manages certificates itself).
      */
     private static final Pattern HARMLESS =
-            Pattern.compile("tls|tls\\.certresolver|tls\\.domains.*|priority|rulesyntax|observability\\..*");
+            Pattern.compile("tls|tls\\.certresolver|tls\\.domains.*|rulesyntax|observability\\..*");
 
     private static final Map<String, String> SERVICE_KEYS = Map.of(
             "loadbalancer.server.port", "port",
@@ -66,10 +65,14 @@ final class TraefikLabels {
             "loadbalancer.serverstransport", "backend-tls",
             "loadbalancer.strategy", "balance");
 
+    /** Matches the usual spellings of a rule for all hosts, such as {@code HostRegexp(`{host:.+}`)}. */
+    private static final Pattern ANY_HOST =
+            Pattern.compile("(?i)HostRegexp\\([`\"](\\{\\w+:)?\\^?\\.[+*]\\$?}?[`\"]\\)");
+
     /** The number of the first translated filter. The container's own {@code scrimp.filters.N} come before it. */
     private static final int FIRST_FILTER = 9000;
 
-    private record Router(String name, Map<String, String> keys, TraefikRule rule, TraefikMiddlewares middlewares) {
+    record Router(String name, Map<String, String> keys, TraefikRule rule, TraefikMiddlewares middlewares) {
         /** Returns Traefik's priority, which by default is the length of the rule. */
         long priority() {
             String written = keys.getOrDefault("priority", "");
@@ -79,12 +82,25 @@ final class TraefikLabels {
         }
 
         boolean hasProtectionOf(Router other) {
-            return middlewares.protection().containsAll(other.middlewares.protection());
+            return other.middlewares.protection().stream().allMatch(middlewares::enforces);
         }
 
         /** Returns whether Traefik may prefer this router for a request that {@code other} matches too. */
         boolean mayWinOver(Router other) {
             return priority() >= other.priority() || (usesTls(keys) && !usesTls(other.keys));
+        }
+
+        /** Returns whether Traefik is certain to prefer this router for a request that {@code other} matches too. */
+        boolean winsOver(Router other) {
+            boolean sameScheme = usesTls(keys)
+                    || !usesTls(other.keys)
+                    || (!keys.containsKey("entrypoints")
+                            && other.keys.keySet().stream().noneMatch(key -> key.startsWith("tls")));
+            return sameScheme && !onlyRedirects() && priority() > other.priority();
+        }
+
+        boolean onlyRedirects() {
+            return middlewares.redirects() && !usesTls(keys);
         }
 
         /** Returns whether this is the HTTP router of a pair, and {@code other} can safely serve in its place. */
@@ -107,6 +123,12 @@ final class TraefikLabels {
     private final Map<String, Map<String, Map<String, String>>> parts = new HashMap<>();
 
     private final List<String> refusals = new ArrayList<>();
+
+    /** The routers that become routes. */
+    private final List<Router> routers = new ArrayList<>();
+
+    /** The routers that redirect to HTTPS, whether or not they become routes. */
+    private final List<Router> redirects = new ArrayList<>();
 
     TraefikLabels(Container container) {
         this.container = container;
@@ -152,9 +174,8 @@ final class TraefikLabels {
      * Translates the labels. May be called only once.
      *
      * @param application the name for the default domain
-     * @param shared the definitions of middlewares on other containers
      */
-    Translation translate(DockerConfig config, String application, Map<String, List<Definition>> shared) {
+    Translation translate(DockerConfig config, String application, TraefikNeighbours neighbours) {
         Optional<String> defaultRule =
                 config.domainOf(application).filter(domain -> optsIn).map("Host(`%s`)"::formatted);
         if (all("routers").isEmpty() && refusals.isEmpty()) {
@@ -164,22 +185,22 @@ final class TraefikLabels {
             }
             all("routers").put("NAME", new TreeMap<>());
         }
-        List<Router> routers = new ArrayList<>();
         all("routers").forEach((name, keys) -> {
             defaultRule.ifPresent(rule -> keys.putIfAbsent("rule", rule));
             if (!isPrivate(keys, config)) {
                 keys.forEach((key, value) -> check(name, key, value, config));
-                router(name, keys, shared).ifPresent(routers::add);
+                router(name, keys, neighbours.middlewares()).ifPresent(routers::add);
             }
         });
         if (all("routers").values().stream().anyMatch(keys -> isPrivate(keys, config))) {
             // The redirect may lead to the private router, so it must not become a route to the container.
-            routers.removeIf(router -> router.middlewares().redirects() && !usesTls(router.keys()));
+            routers.removeIf(Router::onlyRedirects);
         }
         List<Router> all = List.copyOf(routers);
         routers.removeIf(
                 router -> all.stream().anyMatch(other -> router.yieldsTo(other) || redirectsTo(router, other)));
         routers.forEach(router -> routers.forEach(other -> checkOverlap(router, other)));
+        routers.forEach(router -> neighbours.winnerOver(router).ifPresent(winner -> refuseHidden(router, winner)));
         if (routers.isEmpty() && refusals.isEmpty()) {
             refusals.add("its routers only redirect to https, or use no entry point that docker.entrypoints lists");
         }
@@ -188,13 +209,26 @@ final class TraefikLabels {
                     ? refusal + " (scrimp.domains turns off the container's middlewares, so replace them too)"
                     : refusal);
         }
-        return new Translation(applications(routers), refusals, Translation.Kind.TRAEFIK);
+        // A refusal closes the routes, which must not block the container that Traefik prefers.
+        routers.removeIf(neighbours::replace);
+        return new Translation(applications(neighbours), refusals, Translation.Kind.TRAEFIK);
+    }
+
+    /** Returns the routers that {@link #translate} has turned into routes. */
+    List<Router> routers() {
+        return routers;
+    }
+
+    /** Returns the routers with a redirect to HTTPS that {@link #translate} has found. */
+    List<Router> redirects() {
+        return redirects;
     }
 
     /** Merges routers that differ only in their domains into one application. */
-    private Map<String, Map<String, String>> applications(List<Router> routers) {
+    private Map<String, Map<String, String>> applications(TraefikNeighbours neighbours) {
         Map<Map<String, String>, Set<String>> domains = new LinkedHashMap<>();
         Map<Map<String, String>, String> names = new HashMap<>();
+        Map<String, Map<String, String>> onOtherHosts = new LinkedHashMap<>();
         Set<TraefikRule> served = new HashSet<>();
         // A Traefik site often has a second router with the same rule that redirects to HTTPS. Sort such routers last,
         // so that they are skipped as duplicates.
@@ -207,10 +241,19 @@ final class TraefikLabels {
                 if (rule.domains().isEmpty()) {
                     application.put("domains", "[]");
                 }
+                if (redirectsTemporarily(router, neighbours)) {
+                    application.put("temporary-redirect", "true");
+                }
                 int number = FIRST_FILTER;
-                for (Map<String, String> filter : filters(router, routers)) {
+                for (Map<String, String> filter : filters(router, neighbours)) {
                     String prefix = "filters." + number++ + ".";
                     filter.forEach((key, value) -> application.put(prefix + key, value));
+                }
+                Set<String> hosts = neighbours.hostsWonBy(router, routers);
+                if (!hosts.isEmpty()) {
+                    Map<String, String> copy = new HashMap<>(application);
+                    copy.put("domains", String.join(",", hosts));
+                    onOtherHosts.put(router.name() + ".hosts", copy);
                 }
                 names.putIfAbsent(application, router.name());
                 domains.computeIfAbsent(application, same -> new LinkedHashSet<>())
@@ -221,9 +264,26 @@ final class TraefikLabels {
         domains.forEach((application, hosts) -> {
             Map<String, String> whole = new HashMap<>(application);
             whole.putIfAbsent("domains", String.join(",", hosts));
-            applications.put(names.getOrDefault(application, ""), whole);
+            applications.put(domains.size() == 1 ? "" : names.getOrDefault(application, ""), whole);
         });
+        applications.putAll(onOtherHosts);
         return applications;
+    }
+
+    /**
+     * Returns whether Traefik redirects a router's HTTP requests temporarily. A router that no redirect matches follows
+     * the container's other routers, so that they can remain one application.
+     */
+    private boolean redirectsTemporarily(Router router, TraefikNeighbours neighbours) {
+        return Stream.concat(Stream.of(router), routers.stream())
+                .flatMap(target -> Stream.concat(redirects.stream(), neighbours.redirects())
+                        .filter(redirect -> target.rule().hasRouteWithin(redirect.rule()))
+                        .max(Comparator.comparing((Router redirect) -> !usesTls(redirect.keys()))
+                                .thenComparingLong(Router::priority))
+                        .stream())
+                .findFirst()
+                .filter(redirect -> redirect.middlewares().hasTemporaryRedirect())
+                .isPresent();
     }
 
     /**
@@ -231,7 +291,7 @@ final class TraefikLabels {
      * prefix {@code /admin} matches {@code /admin.php}, which our route does not. The protected application can also
      * lose its route, for example because another container has its name.
      */
-    private static List<Map<String, String>> filters(Router router, List<Router> routers) {
+    private List<Map<String, String>> filters(Router router, TraefikNeighbours neighbours) {
         List<Map<String, String>> filters = new ArrayList<>(router.middlewares().protection());
         for (Router other : routers) {
             if (router.hasProtectionOf(other) || !other.mayWinOver(router)) {
@@ -239,7 +299,7 @@ final class TraefikLabels {
             }
             List<Map<String, String>> missing =
                     new ArrayList<>(other.middlewares().protection());
-            missing.removeAll(router.middlewares().protection());
+            missing.removeIf(router.middlewares()::enforces);
             missing.addAll(other.middlewares().requestHeaders());
             for (Map<String, String> condition : other.rule().conditionsWithin(router.rule())) {
                 for (Map<String, String> filter : missing) {
@@ -249,6 +309,7 @@ final class TraefikLabels {
                 }
             }
         }
+        filters.addAll(neighbours.protectionWithin(router));
         List<Map<String, String>> own = router.middlewares().filters();
         filters.addAll(own.subList(router.middlewares().protection().size(), own.size()));
         return filters;
@@ -280,11 +341,16 @@ final class TraefikLabels {
                                 + "; rename or remove one definition"));
             }
         }
+        String written = keys.get("rule");
+        Optional<TraefikRule> rule = Optional.ofNullable(written).flatMap(TraefikRule::parse);
+        if (middlewares.hasRedirect()
+                && written != null
+                && (rule.isPresent() || ANY_HOST.matcher(written).matches())) {
+            redirects.add(new Router(name, keys, rule.orElse(TraefikRule.EVERYTHING), middlewares));
+        }
         if (middlewares.redirects() && !usesTls(keys) && keys.containsKey("entrypoints")) {
             return Optional.empty();
         }
-        String written = keys.get("rule");
-        Optional<TraefikRule> rule = Optional.ofNullable(written).flatMap(TraefikRule::parse);
         if (written == null) {
             refusals.add("it has no label traefik.http.routers." + QuotedText.printable(name)
                     + ".rule; add one, or set docker.default-domain and the label traefik.enable=true");
@@ -313,10 +379,7 @@ final class TraefikLabels {
      * the other router's protection.
      */
     private static boolean redirectsTo(Router router, Router other) {
-        return router.middlewares().redirects()
-                && !usesTls(router.keys())
-                && usesTls(other.keys())
-                && !router.hasProtectionOf(other);
+        return router.onlyRedirects() && usesTls(other.keys()) && !router.hasProtectionOf(other);
     }
 
     /** Refuses a pair of routers if a request could pass other filters here than in Traefik. */
@@ -332,7 +395,18 @@ final class TraefikLabels {
                             Stream.of(router, other).map(Router::name).sorted().collect(Collectors.joining(" and ")))
                     + " match the same requests but have different middlewares"
                     + Translation.replacement("filters.0.when"));
+        } else if (other.winsOver(router)
+                && router.rule().hasRouteWithin(other.rule())
+                && !service(router.name(), router.keys()).equals(service(other.name(), other.keys()))) {
+            refuseHidden(router, other.name());
         }
+    }
+
+    private void refuseHidden(Router router, String winner) {
+        refusals.add("Traefik sends the requests of the router " + QuotedText.printable(router.name())
+                + " to the router " + QuotedText.printable(winner)
+                + ", which has a higher priority; remove the router or raise its priority"
+                + Translation.replacement("domains, with scrimp.paths"));
     }
 
     private static boolean usesTls(Map<String, String> router) {
@@ -354,7 +428,7 @@ final class TraefikLabels {
 
     private void check(String router, String key, String value, DockerConfig config) {
         boolean honoured = switch (key) {
-            case "rule", "service", "middlewares" -> true;
+            case "rule", "service", "middlewares", "priority" -> true;
             case "entrypoints" -> !config.entrypoints().isEmpty() || PUBLIC_ENTRY_POINTS.containsAll(names(value));
             case "tls.options" -> value.equals("default");
             default -> HARMLESS.matcher(key).matches();

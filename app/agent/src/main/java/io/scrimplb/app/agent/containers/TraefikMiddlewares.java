@@ -37,12 +37,16 @@ final class TraefikMiddlewares {
             Map.entry("stripprefix", "filters.0.rewrite.path"),
             Map.entry("stripprefixregex", "filters.0.rewrite.path"));
 
+    static final String FORWARD_PASSWORD = "auth.forward-password";
+    private static final String REALM = "auth.realm";
+
     private final Consumer<String> refusals;
     private final List<Map<String, String>> protection = new ArrayList<>();
     private final List<Map<String, String>> rewrites = new ArrayList<>();
     private final TraefikHeaders headers = new TraefikHeaders();
     private boolean compresses;
     private boolean redirects;
+    private boolean permanent;
 
     TraefikMiddlewares(Consumer<String> refusals) {
         this.refusals = refusals;
@@ -94,9 +98,8 @@ final class TraefikMiddlewares {
     // The following methods return the rest of a refusal that begins with the middleware's label, or an empty string.
 
     private String addPassword(TraefikOptions options) {
-        // Our realm is fixed, and applications never receive the password.
-        options.text("realm");
-        options.ignore("removeheader", "true");
+        String realm = options.text("realm").orElse("traefik");
+        boolean forwardsPassword = !options.flag("removeheader");
         options.text("headerfield").ifPresent(headers::addUser);
         Map<String, String> users = new HashMap<>();
         for (String user : options.list("users")) {
@@ -106,8 +109,14 @@ final class TraefikMiddlewares {
             }
             users.put("auth.users." + parts[0], parts[1]);
         }
-        protection.add(users);
-        return users.isEmpty() ? ".users is missing or empty" : "";
+        if (users.isEmpty()) {
+            return ".users is missing or empty";
+        }
+        Map<String, String> filter = new HashMap<>(users);
+        filter.put(REALM, realm);
+        filter.put(FORWARD_PASSWORD, Boolean.toString(forwardsPassword));
+        protection.add(filter);
+        return "";
     }
 
     private String addAllowList(TraefikOptions options) {
@@ -155,8 +164,9 @@ final class TraefikMiddlewares {
 
     /** Adds no filter, because a load balancer with certificates redirects to HTTPS by itself. */
     private String addRedirect(TraefikOptions options) {
+        // Only the first redirect of a router is ever sent.
+        permanent |= options.flag("permanent") && !redirects;
         redirects = true;
-        options.text("permanent");
         options.ignore("port", "443");
         return options.text("scheme").orElse("").equals("https") ? "" : ".scheme must be https";
     }
@@ -164,6 +174,25 @@ final class TraefikMiddlewares {
     /** Returns whether the router redirects to HTTPS, and has no protection that skipping it would lose. */
     boolean redirects() {
         return redirects && protection.isEmpty();
+    }
+
+    boolean hasRedirect() {
+        return redirects;
+    }
+
+    boolean hasTemporaryRedirect() {
+        return redirects && !permanent;
+    }
+
+    /** Returns whether one of the middlewares admits the same clients as {@code filter}. */
+    boolean enforces(Map<String, String> filter) {
+        return protection.stream().anyMatch(own -> withoutOptions(own).equals(withoutOptions(filter)));
+    }
+
+    private static Map<String, String> withoutOptions(Map<String, String> filter) {
+        Map<String, String> rest = new HashMap<>(filter);
+        rest.keySet().removeAll(List.of(REALM, FORWARD_PASSWORD));
+        return rest;
     }
 
     /** Returns the filters that restrict access, in the order of their middlewares. */

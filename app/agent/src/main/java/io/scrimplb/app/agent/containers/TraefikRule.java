@@ -29,6 +29,8 @@ record TraefikRule(Set<String> domains, Set<String> paths) {
     private static final Pattern MATCHER = Pattern.compile("(Host|PathPrefix)\\(([^()]*)\\)");
     private static final Pattern ARGUMENT = Pattern.compile("([`\"])([^`\"{}*\\\\]+)\\1");
 
+    static final TraefikRule EVERYTHING = new TraefikRule(Set.of(), Set.of("/"));
+
     /** One combination of domain and path that a rule matches. An empty string matches any domain or path. */
     private record Term(String domain, String path) {}
 
@@ -84,6 +86,21 @@ record TraefikRule(Set<String> domains, Set<String> paths) {
             }
         }
         return conditions;
+    }
+
+    /** Returns whether a request can match both rules in Traefik. */
+    boolean overlaps(TraefikRule other) {
+        return (domains.isEmpty() || other.domains.isEmpty() || sharesDomainWith(other))
+                && (hasPathBelow(other) || other.hasPathBelow(this));
+    }
+
+    /** Returns whether {@code other} matches all requests of at least one of this rule's routes. */
+    boolean hasRouteWithin(TraefikRule other) {
+        return (other.domains.isEmpty() || sharesDomainWith(other)) && hasPathBelow(other);
+    }
+
+    TraefikRule withDomain(String domain) {
+        return new TraefikRule(Set.of(domain), paths);
     }
 
     private boolean hasPathBelow(TraefikRule other) {

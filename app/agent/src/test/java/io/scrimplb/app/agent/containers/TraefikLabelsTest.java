@@ -196,6 +196,38 @@ final class TraefikLabelsTest {
         assertThat(servedAfterStart()).isEmpty();
     }
 
+    @Test
+    void aRouterThatHidesAnotherPortOfItsOwnContainerIsRefused() {
+        run(
+                "web",
+                RULE + "R.a.priority=100 R.a.service=a R.b.service=b R.b.rule=Host(`a.test`)&&PathPrefix(`/x`) "
+                        + "traefik.http.services.a.loadbalancer.server.port=80 "
+                        + "traefik.http.services.b.loadbalancer.server.port=81");
+        assertRefused("higher priority");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"Host(`a.test`)", "Host(`a.test`)&&PathPrefix(`/x`)"})
+    void aRouterThatAnotherContainersPriorityHidesIsRefused(String rule) {
+        run("hidden", "R.b.rule=" + rule);
+        run("image", RULE + "R.a.priority=200", true);
+        run("web", RULE + "R.a.priority=100");
+        assertThat(table.unconfirmedRoutes()).containsExactly("web: a.test/ (open to everybody)");
+        assertThat(table.result(now, true).problems().toString())
+                .contains("router a of the container web", "scrimp.paths");
+        table.remove("web");
+        assertThat(table.unconfirmedRoutes()).singleElement().asString().startsWith("hidden:");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"100, true", "1, false"})
+    void aRouterWithoutAHostGetsTheHostsOnWhichItsPriorityWins(int priority, boolean wins) {
+        run("tool", "R.b.rule=PathPrefix(`/tool`) R.b.priority=" + priority);
+        run("web", RULE);
+        assertThat(table.unconfirmedRoutes().contains("tool: a.test/tool (open to everybody)"))
+                .isEqualTo(wins);
+    }
+
     @ParameterizedTest
     @CsvSource({"R.b.priority=1", "R.b.tls=false R.b.entrypoints=web"})
     void aRedirectDoesNotPublishAPrivateRouter(String labels) {

@@ -4,6 +4,7 @@ import io.scrimplb.app.model.application.RolloutSettings;
 import io.scrimplb.proxy.filter.BodyLimitFilter;
 import io.scrimplb.proxy.filter.ErrorPagesFilter;
 import io.scrimplb.proxy.filter.LogFilter;
+import io.scrimplb.proxy.filter.TemporaryRedirect;
 import io.scrimplb.proxy.filter.TraceFilter;
 import io.scrimplb.proxy.spec.BalancePolicy;
 import io.scrimplb.proxy.spec.CompressSpec;
@@ -61,6 +62,7 @@ public record ApplicationSettings(
         return filters.stream()
                 .filter(filter -> !(filter instanceof LogFilter
                         || filter instanceof TraceFilter
+                        || filter instanceof TemporaryRedirect
                         || filter instanceof CompressSpec
                         || filter instanceof ErrorPagesFilter))
                 .toList();

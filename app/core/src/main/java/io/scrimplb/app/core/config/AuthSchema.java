@@ -30,6 +30,8 @@ public final class AuthSchema {
 
     private static final int MIN_COST = 4;
 
+    private static final int MAX_REALM_CHARS = 256;
+
     /**
      * Maximum number of user groups in an {@code auth} filter. The limit keeps the OpenID Connect login URL from
      * getting too long, since it grows with each group.
@@ -85,6 +87,17 @@ public final class AuthSchema {
                             + " The application receives the user name in Remote-User.")
             .masked();
 
+    static final Key<String> REALM = Key.of(
+            "realm",
+            ScalarTypes.TEXT,
+            "For 'users': name of the protected area, under which browsers remember the password. Default: restricted.");
+
+    static final Key<Boolean> FORWARD_PASSWORD = Key.of(
+            "forward-password",
+            ScalarTypes.BOOLEAN,
+            "For 'users': passes the Authorization header on to the application. A tenant never receives the"
+                    + " passwords of another owner's users. Off by default.");
+
     static final Key<String> LOGIN = Key.of(
                     "login",
                     ScalarTypes.NAME,
@@ -117,7 +130,8 @@ public final class AuthSchema {
 
     static final Key<Values> AUTH = Key.of(
                     "auth",
-                    ObjectType.optional(USERS, LOGIN, EMAILS, GROUPS, CLIENT_CA).checkedBy(AuthSchema::fault),
+                    ObjectType.optional(USERS, LOGIN, EMAILS, GROUPS, CLIENT_CA, REALM, FORWARD_PASSWORD)
+                            .checkedBy(AuthSchema::fault),
                     "Requires users to authenticate with a password, a client certificate or a login" + " service.")
             .protective();
 
@@ -132,6 +146,14 @@ public final class AuthSchema {
         }
         if (auth.has(USERS) && auth.is(USERS, Map::isEmpty)) {
             return Optional.of("'users' is empty; add a name with the hash from 'scrimp hash-password'");
+        }
+        for (Key<?> option : List.of(REALM, FORWARD_PASSWORD)) {
+            if (auth.has(option) && !auth.has(USERS)) {
+                return Optional.of(option.name() + " works only with users; remove it");
+            }
+        }
+        if (auth.has(REALM) && auth.is(REALM, realm -> !realm.matches("\\P{Cntrl}{1," + MAX_REALM_CHARS + "}"))) {
+            return Optional.of("realm must be one line of up to " + MAX_REALM_CHARS + " characters");
         }
         for (Key<List<String>> rule : List.of(EMAILS, GROUPS)) {
             if (auth.has(rule) && !auth.has(LOGIN)) {
@@ -166,6 +188,9 @@ public final class AuthSchema {
                 auth.find(LOGIN).orElse(""),
                 auth.need(EMAILS),
                 auth.need(GROUPS),
+                new AuthSpec.Basic(
+                        auth.find(REALM).orElse(AuthSpec.Basic.DEFAULT.realm()),
+                        auth.find(FORWARD_PASSWORD).orElse(false)),
                 AuthSpec.Scope.UNKNOWN);
     }
 }

@@ -15,6 +15,7 @@ import io.scrimplb.app.model.schema.Values;
 import io.scrimplb.proxy.filter.BodyLimitFilter;
 import io.scrimplb.proxy.filter.ErrorPagesFilter;
 import io.scrimplb.proxy.filter.LogFilter;
+import io.scrimplb.proxy.filter.TemporaryRedirect;
 import io.scrimplb.proxy.filter.TraceFilter;
 import io.scrimplb.proxy.spec.BalancePolicy;
 import io.scrimplb.proxy.spec.CompressSpec;
@@ -164,6 +165,12 @@ final class SettingsSchema {
             "Also serves the application over plain HTTP, on the port that otherwise redirects to HTTPS."
                     + " Off by default.");
 
+    static final Key<Boolean> TEMPORARY_REDIRECT = Key.of(
+            "temporary-redirect",
+            ScalarTypes.BOOLEAN,
+            "Redirects to HTTPS with status 302 or 307, which browsers do not remember, instead of 301 or 308."
+                    + " Off by default.");
+
     /** The filters for all applications. They cannot be overridden, and run before each application's own filters. */
     static final Key<List<Values>> FILTERS =
             Key.of("filters", FilterSchema.FILTERS, "Filters applied, in order, to the requests of all applications.");
@@ -241,6 +248,11 @@ final class SettingsSchema {
                     Phase.OBSERVE,
                     PlainHttp.WANTED::equals,
                     wanted -> wanted ? List.of(PlainHttp.WANTED) : List.of()),
+            Setting.filter(
+                    TEMPORARY_REDIRECT,
+                    Phase.OBSERVE,
+                    filter -> filter instanceof TemporaryRedirect,
+                    wanted -> wanted ? List.of(new TemporaryRedirect()) : List.of()),
             // Hide these filters from parent load balancers, so that they are not applied twice.
             Setting.filter(
                             FILTERS,

@@ -261,6 +261,7 @@ final class ApplicationDefaultsTest {
         ApplicationSettings other = read(
                 "{" + ALL + ", \"rollout\": {\"gate\": false}, \"retry-timeout\": \"1s\","
                         + " \"sticky-cookie\": {\"name\": \"lb\"}, \"compress\": true, \"plain-http\": true,"
+                        + " \"temporary-redirect\": true,"
                         + " \"always-reuse\": false, \"reuse-connections\": false, \"timeouts\": {\"connect\": \"1s\"}, \"error-pages\": {\"502\": \"<p>\"}}");
 
         assertThat(BUILT_IN.differences(other)).containsExactlyInAnyOrderElementsOf(names(SettingsSchema.MERGED));

@@ -26,7 +26,8 @@ import java.util.stream.Stream;
  * @param emails for OpenID Connect, the allowed email addresses or {@code @domain} patterns, in lower case
  * @param groups for OpenID Connect, the allowed groups
  */
-public record AuthSpec(Map<String, String> users, String login, List<String> emails, List<String> groups, Scope scope)
+public record AuthSpec(
+        Map<String, String> users, String login, List<String> emails, List<String> groups, Basic basic, Scope scope)
         implements RequestFilter {
 
     /** The header that tells the application which user has authenticated with a password. */
@@ -44,6 +45,20 @@ public record AuthSpec(Map<String, String> users, String login, List<String> ema
      */
     public record Scope(String tenant, boolean byOperator, Optional<LoginConfig> login) {
         public static final Scope UNKNOWN = new Scope("", false, Optional.empty());
+    }
+
+    /**
+     * The options of HTTP Basic authentication.
+     *
+     * @param forwardsPassword whether the application receives the {@code Authorization} header
+     */
+    public record Basic(String realm, boolean forwardsPassword) {
+        public static final Basic DEFAULT = new Basic("restricted", false);
+    }
+
+    /** Creates a filter with the default options for Basic authentication. */
+    public AuthSpec(Map<String, String> users, String login, List<String> emails, List<String> groups, Scope scope) {
+        this(users, login, emails, groups, Basic.DEFAULT, scope);
     }
 
     public AuthSpec {
@@ -126,7 +141,7 @@ public record AuthSpec(Map<String, String> users, String login, List<String> ema
     }
 
     public AuthSpec in(Scope known) {
-        return new AuthSpec(users, login, emails, groups, known);
+        return new AuthSpec(users, login, emails, groups, basic, known);
     }
 
     @Override

@@ -3,6 +3,7 @@ package io.scrimplb.app.routing.registry;
 import io.scrimplb.app.core.config.ApplicationSettings;
 import io.scrimplb.app.model.application.PlainHttp;
 import io.scrimplb.membership.Claims;
+import io.scrimplb.proxy.filter.TemporaryRedirect;
 import io.scrimplb.proxy.spec.FilterSpec;
 import io.scrimplb.proxy.spec.PassthroughSpec;
 import io.scrimplb.proxy.spec.RouteSpec;
@@ -54,7 +55,7 @@ final class RedirectPortRoutes {
 
     /**
      * Returns the routes for the port that redirects HTTP to HTTPS. The list is empty if there is no such port, or if
-     * every request is simply redirected.
+     * every request gets a permanent redirect.
      */
     List<RouteSpec> derive() {
         int port = tls.redirectPort().orElse(-1);
@@ -63,6 +64,7 @@ final class RedirectPortRoutes {
         if (!tls.redirects(port)
                 || (wanted.isEmpty()
                         && own.isEmpty()
+                        && !hasTemporaryRedirects()
                         && policy.forwarding().trustedProxies().isEmpty())) {
             return List.of();
         }
@@ -74,6 +76,17 @@ final class RedirectPortRoutes {
         own.stream().filter(RedirectPortRoutes::isBlock).forEach(route -> add(port, route, false));
         passedOn().forEach(host -> add(port, new RouteSpec("", host, ROOT, RouteSpec.NOBODY), false));
         return routes;
+    }
+
+    private boolean hasTemporaryRedirects() {
+        for (RegisteredApplication application : applications.values()) {
+            for (FilterSpec filter : application.lastFilters().orElse(List.of())) {
+                if (filter instanceof TemporaryRedirect) {
+                    return true;
+                }
+            }
+        }
+        return false;
     }
 
     /** Adds a route, omitting paths that earlier routes already occupy. */

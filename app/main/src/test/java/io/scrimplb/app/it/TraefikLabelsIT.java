@@ -1,0 +1,232 @@
+package io.scrimplb.app.it;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.agent.containers.ScriptedEngine;
+import io.scrimplb.testing.Part;
+import io.scrimplb.testing.RefusingAddress;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Asks a load balancer with curl. {@code R.} and {@code M.} stand for the prefixes of routers and middlewares. */
+@Tag(Part.SCENARIOS)
+class TraefikLabelsIT {
+    private static final String SITE = "R.site.rule=Host(`a.test`)";
+    private static final String ADMIN = "R.admin.rule=Host(`a.test`) && PathPrefix(`/admin`)";
+    private static final String USERS = ".basicauth.users=anna:$apr1$rfxpN3Vi$cbVxIMrEBfobWLmHO9hAP.";
+
+    @RegisterExtension
+    final Rig rig = new Rig();
+
+    @TempDir
+    Path directory;
+
+    private int httpsPort = Ports.listen();
+
+    /** The command that runs a program in the load balancer's network. */
+    private List<String> network = List.of();
+
+    private ScriptedEngine engine;
+
+    @BeforeEach
+    void startEngine() throws IOException {
+        engine = rig.closing(new ScriptedEngine(directory));
+        engine.listen();
+    }
+
+    private Scrimp startBalancer(boolean confirmed) throws Exception {
+        String chain = directory.resolve("chain.pem").toString();
+        String key = directory.resolve("key.pem").toString();
+        output(List.of(
+                "openssl",
+                "req",
+                "-x509",
+                "-newkey",
+                "rsa:2048",
+                "-nodes",
+                "-subj",
+                "/CN=a.test",
+                "-addext",
+                "subjectAltName=DNS:a.test",
+                "-keyout",
+                key,
+                "-out",
+                chain));
+        var site = new Site(rig, directory);
+        ObjectNode config = site.member(0);
+        config.putObject("load-balancer-config")
+                .put("state-dir", directory.resolve("state").toString())
+                .put("tls-chain-location", chain)
+                .put("tls-key-location", key)
+                .put("https-redirect-port", network.isEmpty() ? "off" : "80")
+                .put("allowed-listen-ports", Integer.toString(httpsPort))
+                .putObject("docker")
+                .put("socket", "unix:" + engine.socket())
+                .put("labels", "traefik")
+                .put("traefik-confirmed", confirmed);
+        Scrimp balancer = rig.scrimp("lb", "-c", site.write("lb.json", config).toString())
+                .under(network)
+                .start();
+        balancer.awaitLog("load balancer ready");
+        return balancer;
+    }
+
+    /** Starts a container that answers with its name and the request's headers. */
+    private void run(String name, String... labels) throws IOException {
+        int port = RefusingAddress.portForLater();
+        rig.closing(TestEndpoint.at(
+                new InetSocketAddress("127.0.0.2", port),
+                (request, in, out) -> TestEndpoint.reply(out, name + " got " + request.headers())));
+        engine.run(ScriptedEngine.container(
+                name,
+                "127.0.0.2",
+                port,
+                Stream.concat(Stream.of(labels), Stream.of("scrimp.listen-port=" + httpsPort))
+                        .map(label -> label.replaceFirst("^R\\.", "traefik.http.routers.")
+                                .replaceFirst("^M\\.", "traefik.http.middlewares."))
+                        .toArray(String[]::new)));
+    }
+
+    private static String output(List<String> command) throws IOException {
+        Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
+        return new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    }
+
+    private String curl(String url, String... options) throws IOException {
+        List<String> command =
+                new ArrayList<>(List.of("curl", "-sik", "--http1.1", "--noproxy", "*", "--max-time", "5", url));
+        command.addAll(List.of("--connect-to", "::127.0.0.1:" + (url.startsWith("https") ? httpsPort : 80)));
+        command.addAll(List.of(options));
+        command.addAll(0, network);
+        return output(command);
+    }
+
+    private void await(String url, String words) {
+        Waiting.until(url + " answers with " + words, () -> curl(url).contains(words));
+    }
+
+    @Test
+    void basicAuthHonoursItsOptions() throws Exception {
+        run("site", SITE, "R.site.middlewares=a", "M.a" + USERS, "M.a.basicauth.headerField=X-Who");
+        run(
+                "admin",
+                ADMIN,
+                "R.admin.middlewares=b",
+                "M.b" + USERS,
+                "M.b.basicauth.removeHeader=true",
+                "M.b.basicauth.realm=Büro \"1\"");
+        startBalancer(true);
+        await("https://a.test/", "HTTP/1.1 401");
+
+        assertThat(curl("https://a.test/", "-u", "anna:secret", "-H", "X-Who: forged"))
+                .contains("site got", "x-who=anna", "authorization=Basic YW5uYTpzZWNyZXQ=")
+                .doesNotContain("forged");
+        assertThat(curl("https://a.test/admin", "-u", "anna:secret"))
+                .contains("admin got")
+                .doesNotContain("authorization");
+        assertThat(curl("https://a.test/")).contains("realm=\"traefik\"");
+        assertThat(curl("https://a.test/admin")).contains("realm=\"Büro \\\"1\\\"\"");
+    }
+
+    @Test
+    void aPrefixProtectsPartialSegmentsOfAnotherContainer() throws Exception {
+        run("site", SITE);
+        startBalancer(true);
+        await("https://a.test/admin2", "site got");
+        run("admin", ADMIN, "R.admin.middlewares=a", "M.a" + USERS);
+        await("https://a.test/admin", "HTTP/1.1 401");
+
+        assertThat(curl("https://a.test/admin2")).startsWith("HTTP/1.1 401");
+        assertThat(curl("https://a.test/admin2", "-u", "anna:secret"))
+                .contains("site got")
+                .doesNotContain("authorization");
+        engine.destroy("admin");
+        await("https://a.test/admin2", "site got");
+        run("refused", ADMIN, "R.admin.middlewares=login@file");
+        await("https://a.test/admin2", "HTTP/1.1 503");
+        assertThat(curl("https://a.test/admi")).contains("site got");
+    }
+
+    @Test
+    void theRunningContainerWithTheHighestPriorityGetsTheRoute() throws Exception {
+        run("site", SITE, "com.docker.compose.service=site");
+        startBalancer(true);
+        await("https://a.test/", "site got");
+        run("notice", "R.notice.rule=Host(`a.test`)", "R.notice.priority=100", "com.docker.compose.service=notice");
+        await("https://a.test/", "notice got");
+        engine.state("notice", "exited", "die");
+        await("https://a.test/", "site got");
+    }
+
+    @Test
+    void aHigherPriorityDoesNotOpenARouteThatWasProtected() throws Exception {
+        run("site", SITE, "com.docker.compose.service=site", "R.site.middlewares=a", "M.a" + USERS);
+        Scrimp balancer = startBalancer(true);
+        await("https://a.test/", "HTTP/1.1 401");
+        run("notice", "R.notice.rule=Host(`a.test`)", "R.notice.priority=100", "com.docker.compose.service=notice");
+
+        balancer.awaitLog("scrimp remove site");
+        assertThat(curl("https://a.test/")).doesNotContain("notice got");
+    }
+
+    @Test
+    void aRedirectIsTemporaryUnlessItIsMarkedAsPermanent() throws Exception {
+        Fabric fabric = rig.closing(Fabric.createOrSkip());
+        fabric.host("public", 1);
+        network = fabric.on("public");
+        httpsPort = 443;
+        run(
+                "traefik",
+                "R.all.rule=HostRegexp(`{host:.+}`)",
+                "R.all.entrypoints=web",
+                "R.all.middlewares=a",
+                "M.a.redirectscheme.scheme=https");
+        run("site", SITE, "R.site.tls=true");
+        run(
+                "admin",
+                ADMIN,
+                "R.admin.middlewares=b",
+                "M.b.redirectscheme.scheme=https",
+                "M.b.redirectscheme.permanent=true");
+        startBalancer(true);
+
+        await("http://a.test/", "HTTP/1.1 302");
+        assertThat(curl("http://a.test/", "-d", "x")).startsWith("HTTP/1.1 307");
+        assertThat(curl("http://a.test/admin")).startsWith("HTTP/1.1 301");
+    }
+
+    @Test
+    void onlyYesAtThePromptPublishesTheRoutes() throws Exception {
+        run("site", SITE);
+        startBalancer(false);
+        await("https://a.test/", "HTTP/1.1 503");
+        for (String answer : List.of("", "no")) {
+            assertThat(confirmOnTerminal(answer)).isNotZero();
+            assertThat(curl("https://a.test/")).startsWith("HTTP/1.1 503");
+        }
+        assertThat(confirmOnTerminal("y")).isZero();
+        await("https://a.test/", "site got");
+    }
+
+    private int confirmOnTerminal(String answer) throws Exception {
+        Scrimp command = rig.scrimp("confirm")
+                .environment("STATE_DIRECTORY", directory.resolve("state").toString())
+                .under(List.of("bash", "-c", "exec script -qec \"${*@Q}\" /dev/null", "bash"))
+                .start();
+        command.awaitStdout(line -> line.contains("site: a.test/ (open to everybody)"), "the list of routes");
+        command.say(answer);
+        command.awaitStdout(line -> line.contains("Publish these routes? [y/N]"), "the question");
+        return command.awaitExit();
+    }
+}
