@@ -443,7 +443,10 @@ public final class ExternalLists implements AutoCloseable {
             List<String> found =
                     Stream.of(answer).map(InetAddress::getHostAddress).sorted().toList();
             if (!found.equals(addresses)) {
-                publishAndSave(NetworkSet.parse(found));
+                NetworkSet next = NetworkSet.parse(found);
+publish(this, next);
+endWait(this);
+save(next);
                 addresses = found;
             }
             problem = null;
@@ -476,19 +479,23 @@ public final class ExternalLists implements AutoCloseable {
         private void load(ListFile.Checked file) throws IOException {
             polled.markHandled();
             readNanos = timer.nanoTime();
+            NetworkSet read;
             synchronized (parsing) {
-                NetworkSet read = reader.read(() -> file.read(heapBytes - fileBytes() + memoryBytes()));
-                if (reader.read(file.stamp()::isCurrent)) {
-                    publishAndSave(read);
-                    problem = null;
-                    LOG.info("loaded the address list {} (networks: {})", this, read.size());
+                read = reader.read(() -> file.read(heapBytes - fileBytes() + memoryBytes()));
+                if (!reader.read(file.stamp()::isCurrent)) {
+                    polled.reset();
+                    if (isPending()) {
+                        throw keepsChanging();
+                    }
                     return;
                 }
+                publish(this, read);
+endWait(this);
             }
-            polled.reset();
-            if (isPending()) {
-                throw keepsChanging();
-            }
+            problem = null;
+            LOG.info("loaded the address list {} (networks: {})", this, read.size());
+            // Saving can take seconds, and clients may be waiting for the next file to be parsed.
+            save(read);
         }
 
         private IOException keepsChanging() {
@@ -498,9 +505,7 @@ public final class ExternalLists implements AutoCloseable {
         }
 
         /** Saves the networks themselves, because the file may have been replaced with something else by now. */
-        private void publishAndSave(NetworkSet next) {
-            publish(this, next);
-            endWait(this);
+        private void save(NetworkSet next) {
             try {
                 saved.write(name.savedAs(), ListFile.contents(next));
             } catch (IOException e) {

@@ -70,7 +70,8 @@ final class ListFile {
     static Checked check(Path named, AllowedDirs allowedDirs) throws IOException {
         Path file = named.toRealPath();
         AllowedDirs allowed = allowedDirs.forStorage(named);
-        Optional<Path> base = allowed.only().isEmpty() ? Optional.empty() : Optional.of(allowed.base(file));
+        // The base is the file itself if it may be anywhere, or if allowed-dirs names the file.
+        Optional<Path> base = Optional.of(allowed.base(file)).filter(directory -> !directory.equals(file));
         BasicFileAttributes attributes = Files.readAttributes(file, BasicFileAttributes.class);
         if (!attributes.isRegularFile()) {
             throw new UnusableException("It is not a regular file");

@@ -301,6 +301,14 @@ class ExternalListsTest {
     }
 
     @Test
+    void allowedDirsMayNameTheFileItself() throws Exception {
+        Path file = Files.writeString(directory.resolve("list"), "10.0.0.1");
+        var checked = ListFile.check(file, AllowedDirs.unrestricted(List.of(file)));
+
+        assertThat(checked.read(HEAP_BYTES).size()).isOne();
+    }
+
+    @Test
     void aFileThatHangsDoesNotDelayAnotherFile() throws Exception {
         var hanging = new DenySpec(List.of("file:/hanging"));
         updatesHang = true;
