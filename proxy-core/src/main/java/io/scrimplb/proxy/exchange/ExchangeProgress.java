@@ -92,14 +92,19 @@ final class ExchangeProgress {
         // Measure how long this request has made no progress. While we are only uploading, ignore data sent to the
         // client, because it belongs to other requests on the same connection.
         long still = watch.still(responseStarted || request.done() ? client.pendingMark() : 0, nowNanos);
+        boolean awaitsContinue = expectsContinue && !hasInterims() && !request.moreSent();
+        boolean clientSends = !request.done() && !awaitsContinue && endpoint.isWritable();
         boolean clientReads = responseStarted && !client.isWritable();
         if (!clientReads) {
             unread.restart(nowNanos);
         }
         if (responseStarted) {
+            // The endpoint may need the rest of the body to continue. In a gRPC stream, either side may be the idle
+            // one.
+            boolean owesBody = clientSends && !request.unframed();
             long pausedNanos = unread.still(client.pendingMark() + client.bytesTaken(), nowNanos);
             if (isTooSlow(clientReads, client.bytesTaken(), deadlines, nowNanos)
-                    || (clientReads && still > deadlines.tunnelIdle())
+                    || ((clientReads || owesBody) && still > deadlines.tunnelIdle())
                     || (pausedNanos > deadlines.clientIdle() && !mayStayPaused(client, pausedNanos))) {
                 return LocalReply.CLIENT_TIMEOUT;
             }
@@ -112,8 +117,6 @@ final class ExchangeProgress {
                     ? LocalReply.UPSTREAM_TIMEOUT
                     : null;
         }
-        boolean awaitsContinue = expectsContinue && !hasInterims() && !request.moreSent();
-        boolean clientSends = !awaitsContinue && endpoint.isWritable();
         // Enforce the minimum transfer rate, except for a body of unknown length sent to an HTTP/2 application. Such a
         // body may be a gRPC stream, in which long pauses are normal.
         if (isTooSlow(clientSends && !request.unframed(), request.dataBytes(), deadlines, nowNanos)) {

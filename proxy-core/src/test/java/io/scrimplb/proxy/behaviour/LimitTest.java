@@ -219,4 +219,20 @@ class LimitTest {
         assertThat(errors(ErrorCause.RESPONSE_CUT)).isZero();
         assertThat(errors(ErrorCause.BAD_REQUEST)).isOne();
     }
+
+    @Test
+    void aBodyThatStallsDuringTheResponseCountsAsTheClientsError() throws Exception {
+        HttpEndpoint streaming = proxy.with(HttpEndpoint.start(exchange -> {
+            exchange.raw("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n");
+            exchange.body().readAllBytes();
+        }));
+        proxy.start(SpecBuilder.webTo(streaming.address()).tunnelIdle(Duration.ofMillis(500)));
+        RawClient client = proxy.client();
+        client.head("POST / HTTP/1.1", "Host: a.test", "Transfer-Encoding: chunked");
+        client.responseHead();
+
+        assertThat(client.untilClosed()).isEmpty();
+        assertThat(errors(ErrorCause.RESPONSE_CUT)).isZero();
+        assertThat(errors(ErrorCause.CLIENT_TIMEOUT)).isOne();
+    }
 }

@@ -444,9 +444,9 @@ public final class ExternalLists implements AutoCloseable {
                     Stream.of(answer).map(InetAddress::getHostAddress).sorted().toList();
             if (!found.equals(addresses)) {
                 NetworkSet next = NetworkSet.parse(found);
-publish(this, next);
-endWait(this);
-save(next);
+                publish(this, next);
+                endWait(this);
+                save(next);
                 addresses = found;
             }
             problem = null;
@@ -490,7 +490,7 @@ save(next);
                     return;
                 }
                 publish(this, read);
-endWait(this);
+                endWait(this);
             }
             problem = null;
             LOG.info("loaded the address list {} (networks: {})", this, read.size());
