@@ -261,10 +261,8 @@ final class LinkMonitor {
         }
         boolean unanswered = connection.liveness().waitedNanos() > timeoutNanos
                 && (connection.relayed() || now - connection.liveness().readNanos() > timeoutNanos);
-        boolean replaced = connection.relayed()
-                && connection.dialled()
-                && direct != null
-                && direct.liveness().answeredAfter(connection.createdNanos());
+        boolean directWorks = direct != null && direct.liveness().answeredAfter(connection.createdNanos());
+        boolean replaced = connection.relayed() && connection.dialled() && directWorks;
         if (unanswered || replaced) {
             connection.closeOrderly();
             return;
@@ -284,7 +282,8 @@ final class LinkMonitor {
             if (direct == null) {
                 connector.dial(peer.advertised());
             }
-            if (now - connection.openedNanos() > BROKEN_NANOS) {
+            // Only the member that opened a relayed connection closes it, so it can outlast the need for a relay.
+            if (!directWorks && now - connection.openedNanos() > BROKEN_NANOS) {
                 boolean confirmed = linked.contains(peer.id()) || now - connection.openedNanos() > NEVER_LINKED_NANOS;
                 Role relay = connection.isRelayedByLoadBalancer() ? Role.LOAD_BALANCER : Role.BACKEND;
                 MemberAddress.decode(peer.address())

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertTimeout;
 
+import io.scrimplb.membership.BrokenLink;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.MembershipSpec;
 import io.scrimplb.membership.Role;
@@ -137,6 +138,28 @@ class RelaysTest {
             atTwo.frame(Frames.FROM_RELAY, held.remove(0).encode());
             return two.peer(id(one)) == null;
         });
+    }
+
+    @Test
+    void linkIsNotBrokenWhenTheRelayedHandshakeMerelyEndsAfterTheDirectOne() {
+        relayUntil(() -> {
+            send();
+            return seen.stream().anyMatch(frame -> frame.type() == Type.OPEN);
+        });
+        one.send(id(two), two.advertised(), MESSAGE, 0, MESSAGE.length);
+        await().until(() -> two.peer(id(one)) != null);
+        viewed = id(one);
+        // Only a direct connection reveals the remote address.
+        relayUntil(() -> two.peer(id(one)).remote() == null);
+
+        // The relay has stopped, so the relayed connection remains until it times out.
+        List<BrokenLink> reported = new ArrayList<>();
+        await().pollInSameThread().until(() -> {
+            reported.addAll(two.brokenLinks());
+            return two.peer(id(one)).remote() != null;
+        });
+
+        assertThat(reported).isEmpty();
     }
 
     @Test
