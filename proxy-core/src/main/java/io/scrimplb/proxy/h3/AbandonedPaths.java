@@ -42,6 +42,7 @@ final class AbandonedPaths {
     private final Map<InetSocketAddress, Long> retransmissions = new HashMap<>();
     private final Queue<InetSocketAddress> stuck = new ArrayDeque<>();
     private long intervalMillis = FIRST_INTERVAL_MILLIS;
+    private boolean repaired;
     private Future<?> timer;
     private byte @Nullable [] held;
 
@@ -102,6 +103,7 @@ final class AbandonedPaths {
             return true;
         }
         InetSocketAddress old = stuck.remove();
+        repaired = true;
         // Let the other connections send first, so that none of their packets is redirected.
         ctx.fireChannelReadComplete();
         output.redirect(old, packet.sender(), () -> {
@@ -119,7 +121,10 @@ final class AbandonedPaths {
     /** Returns whether lost data may still be found and sent again. */
     boolean mayResend() {
         long currentIntervalMillis = intervalMillis / 2;
-        return !stuck.isEmpty() || currentIntervalMillis <= SETTLING_INTERVAL_MILLIS;
+        // The longer the client was unreachable before it moved, the later the next repetition comes.
+        boolean awaitsRepetition =
+                !repaired && retransmissions.values().stream().anyMatch(count -> count > 0);
+        return !stuck.isEmpty() || awaitsRepetition || currentIntervalMillis <= SETTLING_INTERVAL_MILLIS;
     }
 
     void cancel() {

@@ -16,6 +16,7 @@ import io.scrimplb.proxy.telemetry.DropReason;
 import java.net.InetSocketAddress;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -50,6 +51,7 @@ final class DatagramOutput extends ChannelOutboundHandlerAdapter implements Segm
     private int unflushedBytes;
     private long written;
     private @Nullable Redirection redirection;
+    private @Nullable Predicate<DatagramPacket> filter;
 
     private record Redirection(InetSocketAddress from, InetSocketAddress to) {}
 
@@ -78,6 +80,16 @@ final class DatagramOutput extends ChannelOutboundHandlerAdapter implements Segm
         }
     }
 
+    /** Runs an action, and sends only those of its packets that {@code keeps} accepts. */
+    void filter(Predicate<DatagramPacket> keeps, Runnable action) {
+        filter = keeps;
+        try {
+            action.run();
+        } finally {
+            filter = null;
+        }
+    }
+
     boolean isRedirecting() {
         return redirection != null;
     }
@@ -90,6 +102,11 @@ final class DatagramOutput extends ChannelOutboundHandlerAdapter implements Segm
     @Override
     public void write(ChannelHandlerContext ctx, Object message, ChannelPromise promise) {
         DatagramPacket packet = (DatagramPacket) message;
+        if (filter != null && !filter.test(packet)) {
+            packet.release();
+            promise.trySuccess();
+            return;
+        }
         if (redirection != null && redirection.from().equals(packet.recipient())) {
             packet = new DatagramPacket(packet.content(), redirection.to());
         }
@@ -154,7 +171,7 @@ final class DatagramOutput extends ChannelOutboundHandlerAdapter implements Segm
 
     @Override
     public int maxNumSegments() {
-        return segmenting && !isRedirecting() ? MAX_SEGMENTS : 0;
+        return segmenting && !isRedirecting() && filter == null ? MAX_SEGMENTS : 0;
     }
 
     @Override

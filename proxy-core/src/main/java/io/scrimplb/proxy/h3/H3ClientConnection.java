@@ -102,6 +102,9 @@ final class H3ClientConnection extends SweepableHandler
      */
     private static final long KEEP_ALIVE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
+    /** How long a closing connection waits to resend data that was lost at the client's previous address. */
+    private static final long MAX_RESENDING_NANOS = TimeUnit.SECONDS.toNanos(40);
+
     /** Idle timeout that applies while there is no memory for new connections. */
     private static final long CROWDED_IDLE_NANOS = TimeUnit.SECONDS.toNanos(3);
 
@@ -404,14 +407,18 @@ final class H3ClientConnection extends SweepableHandler
                 control(new DefaultHttp3UnknownFrame(RESERVED_FRAME, Unpooled.EMPTY_BUFFER));
             }
         }
-        // During shutdown, close the connection once its last stream has ended and the client has stopped sending
-        // packets. Wait no longer than SENDING_NANOS for the client to stop.
-        if (streams.isEmpty()
-                && firstRefusedId != ALL_STREAMS
-                && ((progress.mayClose(idleSinceNanos, nowNanos) && !paths.mayResend())
-                        || nowNanos - idleSinceNanos > LingeringClose.SENDING_NANOS)) {
+        if (streams.isEmpty() && firstRefusedId != ALL_STREAMS && hasLingered(nowNanos)) {
             close(Http3ErrorCode.H3_NO_ERROR);
         }
+    }
+
+    /** Returns whether the client seems to have received the last responses, or has had enough time to do so. */
+    private boolean hasLingered(long nowNanos) {
+        long idleNanos = nowNanos - idleSinceNanos;
+        if (paths.mayResend()) {
+            return idleNanos > (port.drains() ? LingeringClose.SENDING_NANOS : MAX_RESENDING_NANOS);
+        }
+        return progress.mayClose(idleSinceNanos, nowNanos) || idleNanos > LingeringClose.SENDING_NANOS;
     }
 
     private boolean isBacklogged() {

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * socket's event loop.
  *
  * <p>Until the client answers a challenge, quiche sends only three times what it has received on the new path, and it
- * spends this allowance immediately. That causes three problems:
+ * spends this allowance immediately. That causes four problems:
  *
  * <ul>
  *   <li>When the retransmission timer expires, nothing is left for another challenge, so quiche marks the path as
@@ -40,12 +40,15 @@ import org.jspecify.annotations.Nullable;
  *       tiny packets forever. We therefore hold back the client's datagrams so that the timer expires.
  *   <li>A bare acknowledgement is padded to the whole allowance, and the client does not reply to it. Both sides would
  *       then wait for each other. We therefore add a frame that the client must acknowledge.
+ *   <li>A client that is downloading may send a single acknowledgement and then wait. If the challenge is lost, nothing
+ *       more can be sent. We therefore keep that challenge small, and save the rest of the allowance for a copy.
  * </ul>
  */
 final class PathValidations {
     /** From this validation state upward, the client has proved that it receives packets on the path. */
     private static final long ANSWERED = 2;
 
+    private static final long CHALLENGED = 1;
     private static final long FAILED = -1;
 
     /**
@@ -55,6 +58,12 @@ final class PathValidations {
     private static final long FIRST_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     private static final long MAX_WAIT_NANOS = TimeUnit.SECONDS.toNanos(4);
+
+    /** A datagram up to this size may be a bare acknowledgement, which the client does not repeat. */
+    private static final int ACKNOWLEDGEMENT_BYTES = 96;
+
+    /** The copy of a challenge must be answered before the path fails, which happens after one second. */
+    private static final long REPEAT_MILLIS = 300;
 
     /** Three times this size covers the data that one acknowledgement releases. */
     private static final int NEW_PORT_FILLER_BYTES = 16 * 1024;
@@ -231,6 +240,9 @@ final class PathValidations {
         /** Only the latest datagram is kept. To QUIC, the earlier ones are ordinary losses. */
         private byte @Nullable [] held;
 
+        private int datagrams;
+        private byte @Nullable [] challenge;
+
         Validation(Observer owner, InetSocketAddress client, Source source) {
             this.owner = owner;
             this.client = client;
@@ -246,20 +258,24 @@ final class PathValidations {
         }
 
         void advance(ChannelHandlerContext ctx, DatagramPacket packet) {
+            datagrams++;
             QuicConnectionPathStats path = path();
             long state = path == null ? FAILED : path.validationState();
             if (state == FAILED) {
-                // Netty sends when a batch of reads is complete.
-                owner.connection.config().setAllocator(ChallengeAllocator.INSTANCE);
-                ctx.fireChannelReadComplete();
-                owner.connection.config().setAllocator(TightAllocator.INSTANCE);
+                sendNow(ctx, ChallengeAllocator.LARGE);
                 attemptNanos = System.nanoTime();
             } else if (state >= ANSWERED) {
                 owner.addresses.add(client.getAddress());
             } else if (owner.addresses.contains(client.getAddress())) {
                 creditNewPort(ctx, packet);
             } else {
-                owner.elicitReply();
+                if (datagrams == 1 && packet.content().writerIndex() - start <= ACKNOWLEDGEMENT_BYTES) {
+                    output.filter(this::keepOnlyChallenge, () -> sendNow(ctx, ChallengeAllocator.SMALL));
+                    var unused =
+                            ctx.executor().schedule(() -> repeatChallenge(ctx), REPEAT_MILLIS, TimeUnit.MILLISECONDS);
+                } else {
+                    owner.elicitReply();
+                }
                 if (System.nanoTime() - attemptNanos > waitNanos) {
                     releaseTimer = ctx.executor().schedule(this::release, waitNanos, TimeUnit.NANOSECONDS);
                     waitNanos = Math.min(2 * waitNanos, MAX_WAIT_NANOS);
@@ -269,6 +285,36 @@ final class PathValidations {
                 // If a challenge is lost, quiche uses the path without ever reporting that the client has moved.
                 owner.current = null;
                 owner.watch(source);
+            }
+        }
+
+        private void sendNow(ChannelHandlerContext ctx, ChallengeAllocator allocator) {
+            // Netty sends when a batch of reads is complete.
+            owner.connection.config().setAllocator(allocator);
+            ctx.fireChannelReadComplete();
+            owner.connection.config().setAllocator(TightAllocator.INSTANCE);
+        }
+
+        /** Remembers the challenge, and rejects the path's other small packets. QUIC treats them as lost. */
+        private boolean keepOnlyChallenge(DatagramPacket packet) {
+            if (!packet.recipient().equals(source.sender())
+                    || packet.content().readableBytes() > ChallengeAllocator.SMALL.maxBytes) {
+                return true;
+            }
+            // A long acknowledgement pushes the challenge into the second packet.
+            QuicConnectionPathStats path = path();
+            if (challenge != null || path == null || path.validationState() < CHALLENGED) {
+                return false;
+            }
+            challenge = ByteBufUtil.getBytes(packet.content());
+            return true;
+        }
+
+        private void repeatChallenge(ChannelHandlerContext ctx) {
+            if (challenge != null && datagrams == 1 && pending.containsKey(source)) {
+                // Writing to the channel subjects the copy to the amplification limit.
+                var unused = ctx.channel()
+                        .writeAndFlush(new DatagramPacket(Unpooled.wrappedBuffer(challenge), source.sender()));
             }
         }
 
@@ -313,21 +359,28 @@ final class PathValidations {
         }
     }
 
-    /**
-     * Makes room for the challenge that revives a failed path. While no path is usable, Netty offers quiche a buffer
-     * that is too small for any packet.
-     */
+    /** Controls the size of a challenge through the buffer that Netty offers quiche. */
     private static final class ChallengeAllocator extends AbstractByteBufAllocator {
-        static final ChallengeAllocator INSTANCE = new ChallengeAllocator();
+        /** Revives a failed path. While no path is usable, Netty asks for a buffer that is too small for any packet. */
+        static final ChallengeAllocator LARGE =
+                new ChallengeAllocator(QuicSocket.SENT_DATAGRAM_BYTES, Integer.MAX_VALUE);
 
-        ChallengeAllocator() {
+        /** A challenge needs up to 50 bytes, and the smallest acknowledgement (39 bytes) allows two packets of 58. */
+        static final ChallengeAllocator SMALL = new ChallengeAllocator(0, 58);
+
+        private final int minBytes;
+        private final int maxBytes;
+
+        ChallengeAllocator(int minBytes, int maxBytes) {
             super(true);
+            this.minBytes = minBytes;
+            this.maxBytes = maxBytes;
         }
 
         @Override
         protected ByteBuf newDirectBuffer(int capacity, int maxCapacity) {
-            int enlarged = Math.max(capacity, QuicSocket.SENT_DATAGRAM_BYTES);
-            return TightAllocator.INSTANCE.directBuffer(Math.min(enlarged, maxCapacity), maxCapacity);
+            int adjusted = Math.min(Math.max(capacity, minBytes), maxBytes);
+            return TightAllocator.INSTANCE.directBuffer(Math.min(adjusted, maxCapacity), maxCapacity);
         }
 
         @Override

@@ -48,9 +48,11 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -519,12 +521,15 @@ final class QuicTest {
         assertThat(BodyBytes.digest(download.body())).isEqualTo(BodyBytes.digest(1, LARGE));
     }
 
-    @Test
-    void aConnectionStaysOpenUntilTheResponsesLostAtThePreviousAddressAreSentAgain() throws Exception {
+    /** The client moves when retransmissions have become so rare that the connection looks finished between them. */
+    @ParameterizedTest
+    @CsvSource({"900", "2500"})
+    void aConnectionStaysOpenUntilTheResponsesLostAtThePreviousAddressAreSentAgain(long pauseMillis) throws Exception {
         proxy.start(spec());
         DatagramPath path = path();
         AtomicBoolean deaf = new AtomicBoolean();
-        DatagramSocket old = path.sender("127.0.0.1", () -> !deaf.get());
+        BlockingQueue<Long> lossNanos = new LinkedBlockingQueue<>();
+        DatagramSocket old = path.sender("127.0.0.1", () -> !(deaf.get() && lossNanos.add(System.nanoTime())));
         path.route(number -> old);
         QuicPeer client = client(path.address());
         String expected = client.get(HOST, "/").text();
@@ -535,6 +540,14 @@ final class QuicTest {
             calls.add(client.get(HOST, "/"));
             await().until(() -> counters().bytesOut() > before);
         }
+        path.route(number -> null);
+        lossNanos.clear();
+        long previous;
+        long latest = System.nanoTime();
+        do {
+            previous = latest;
+            latest = lossNanos.poll(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
+        } while (latest - previous < TimeUnit.MILLISECONDS.toNanos(pauseMillis));
 
         DatagramSocket moved = path.sender("127.0.0.5", true);
         path.route(number -> moved);
@@ -543,6 +556,30 @@ final class QuicTest {
         for (QuicPeer.Call call : calls) {
             assertThat(call.text()).isEqualTo(expected);
         }
+    }
+
+    /** A client that only acknowledges data has no reason to send again until it receives something. */
+    @Test
+    void aLostChallengeIsRepeatedWithinTheAllowanceOfOneAcknowledgement() throws Exception {
+        proxy.start(spec());
+        DatagramPath path = path();
+        AtomicInteger received = new AtomicInteger();
+        DatagramSocket old = path.sender("127.0.0.1", () -> received.incrementAndGet() > 0);
+        AtomicInteger answers = new AtomicInteger();
+        DatagramSocket moved = path.sender("127.0.0.5", () -> answers.incrementAndGet() > 1);
+        AtomicBoolean hasMoved = new AtomicBoolean();
+        path.route(number -> {
+            if (hasMoved.get()) {
+                return answers.get() > 1 ? moved : null;
+            }
+            hasMoved.set(received.get() > 200 && path.lastOfClient().length < 56);
+            return hasMoved.get() ? moved : old;
+        });
+
+        QuicPeer.Call download = client(path.address()).get(HOST, "/large");
+
+        assertThat(BodyBytes.digest(download.body())).isEqualTo(BodyBytes.digest(1, LARGE));
+        assertThat(hasMoved).isTrue();
     }
 
     /** What happens to the first datagrams on a new path. */
