@@ -170,6 +170,16 @@ class TraefikLabelsIT {
     }
 
     @Test
+    void aContainerKeepsTheRoutesThatNoPriorityHides() throws Exception {
+        run("site", SITE, ADMIN);
+        startBalancer(true);
+        await("https://a.test/admin", "site got");
+        run("notice", ADMIN.replace("R.admin", "R.notice"), "R.notice.priority=100");
+        await("https://a.test/admin", "notice got");
+        assertThat(curl("https://a.test/")).contains("site got");
+    }
+
+    @Test
     void aHigherPriorityDoesNotOpenARouteThatWasProtected() throws Exception {
         run("site", SITE, "com.docker.compose.service=site", "R.site.middlewares=a", "M.a" + USERS);
         Scrimp balancer = startBalancer(true);
@@ -209,6 +219,7 @@ class TraefikLabelsIT {
     @Test
     void onlyYesAtThePromptPublishesTheRoutes() throws Exception {
         run("site", SITE);
+        run("admin", ADMIN);
         startBalancer(false);
         await("https://a.test/", "HTTP/1.1 503");
         for (String answer : List.of("", "no")) {
@@ -225,6 +236,7 @@ class TraefikLabelsIT {
                 .under(List.of("bash", "-c", "exec script -qec \"${*@Q}\" /dev/null", "bash"))
                 .start();
         command.awaitStdout(line -> line.contains("site: a.test/ (open to everybody)"), "the list of routes");
+        command.awaitStdout(line -> line.contains("a.test/admin* to admin"), "the note on partial segments");
         command.say(answer);
         command.awaitStdout(line -> line.contains("Publish these routes? [y/N]"), "the question");
         return command.awaitExit();

@@ -149,7 +149,7 @@ record ContainerLabels(
                 labels.keySet().removeAll(PORT);
             }
             labels.putAll(own);
-            labels.put(NAME, name(container, own.get(NAME), wanted.size() > 1 ? part : ""));
+            labels.put(NAME, name(container, own.get(NAME), wanted.size() > 1 || !virtualHost ? part : ""));
             try {
                 applications.add(application(container, labels));
             } catch (ConfigException bad) {
@@ -175,6 +175,10 @@ record ContainerLabels(
     /** Returns true if the container can be ignored: its labels define no application and have no errors. */
     boolean isEmpty() {
         return applications.isEmpty() && problems.isEmpty();
+    }
+
+    boolean hasInvalidLabel() {
+        return problems.stream().anyMatch(problem -> problem.code() == AgentProblem.CONTAINER_LABEL_INVALID);
     }
 
     /** Returns a copy with no applications and with {@code reason} added to the problems. */

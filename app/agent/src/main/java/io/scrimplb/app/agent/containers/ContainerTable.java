@@ -339,8 +339,26 @@ final class ContainerTable {
         List<Neighbour> neighbours = entries.values().stream()
                 .flatMap(other -> Stream.ofNullable(other.routers))
                 .filter(other -> other.affects(own))
-                .sorted(Comparator.comparing(other -> other.container().name()))
+                .sorted(Comparator.comparing(
+                                (Neighbour other) -> other.container().created())
+                        .thenComparing(other -> other.container().name()))
                 .toList();
+        ContainerLabels labels = readAmong(entry, neighbours);
+        if (!own.valid() || !labels.hasInvalidLabel()) {
+            return labels;
+        }
+        // The filters for a neighbour's prefixes are malformed or too large, which must not close this container.
+        List<Neighbour> usable = new ArrayList<>();
+        for (Neighbour neighbour : neighbours) {
+            usable.add(neighbour);
+            if (readAmong(entry, usable).hasInvalidLabel()) {
+                usable.remove(usable.size() - 1);
+            }
+        }
+        return readAmong(entry, usable);
+    }
+
+    private ContainerLabels readAmong(Entry entry, List<Neighbour> neighbours) {
         return InheritedLabels.read(
                 entry.container, entry.image, config, new TraefikNeighbours(entry.shared, neighbours));
     }
@@ -389,6 +407,42 @@ final class ContainerTable {
             }
         }
         return List.copyOf(lines);
+    }
+
+    /**
+     * Returns the {@link #unconfirmedRoutes}, followed by notes on the requests that will not reach the same container
+     * as in Traefik. The list is empty if there is nothing to confirm.
+     */
+    List<String> confirmationLines() {
+        List<String> routes = unconfirmedRoutes();
+        if (routes.isEmpty()) {
+            return routes;
+        }
+        Stream<String> notes = entries.values().stream()
+                .flatMap(this::differencesFromTraefik)
+                .distinct()
+                .sorted();
+        return Stream.concat(routes.stream(), notes).toList();
+    }
+
+    private Stream<String> differencesFromTraefik(Entry entry) {
+        String service = QuotedText.printable(entry.labels.service());
+        if (entry.labels.kind() == Translation.Kind.TRAEFIK && entry.unconfirmed.isEmpty()) {
+            return Stream.of("Note: " + service
+                    + " is not served, so its requests fail or reach another container; see 'scrimp status'");
+        }
+        Neighbour own = entry.routers;
+        if (own == null) {
+            return Stream.empty();
+        }
+        return entries.values().stream()
+                .filter(other -> !other.unconfirmed.isEmpty())
+                .flatMap(other -> Stream.ofNullable(other.routers))
+                .filter(own::affects)
+                .flatMap(other -> own.requestsLostTo(other).stream()
+                        .map(pattern -> "Note: Traefik sends all of " + QuotedText.printable(pattern) + " to " + service
+                                + ", but paths that continue without a slash can now reach "
+                                + QuotedText.printable(other.service())));
     }
 
     /**

@@ -417,7 +417,7 @@ public final class ContainerWatcher implements AutoCloseable {
         undescribed.forEach((id, why) -> problems.add(AgentProblem.CONTAINER_NOT_INSPECTED.of(id, why)));
         problems.addAll(result.problems());
         byApplication = result.containers();
-        unconfirmedRoutes = surveyed ? table.unconfirmedRoutes() : List.of();
+        unconfirmedRoutes = surveyed ? table.confirmationLines() : List.of();
         List<?> next = List.of(result.applications(), problems);
         if (!next.equals(published)) {
             published = next;

@@ -99,6 +99,10 @@ final class TraefikLabels {
             return sameScheme && !onlyRedirects() && priority() > other.priority();
         }
 
+        Router withRoutes(Set<String> domains, Set<String> paths) {
+            return new Router(name, keys, new TraefikRule(domains, paths), middlewares);
+        }
+
         boolean onlyRedirects() {
             return middlewares.redirects() && !usesTls(keys);
         }
@@ -200,7 +204,12 @@ final class TraefikLabels {
         routers.removeIf(
                 router -> all.stream().anyMatch(other -> router.yieldsTo(other) || redirectsTo(router, other)));
         routers.forEach(router -> routers.forEach(other -> checkOverlap(router, other)));
-        routers.forEach(router -> neighbours.winnerOver(router).ifPresent(winner -> refuseHidden(router, winner)));
+        List<Router> remaining = routers.stream()
+                .flatMap(router -> neighbours.remainderOf(router).stream())
+                .toList();
+        for (Router router : remaining.isEmpty() ? routers : remaining) {
+            neighbours.winnerOver(router).ifPresent(winner -> refuseHidden(router, winner));
+        }
         if (routers.isEmpty() && refusals.isEmpty()) {
             refusals.add("its routers only redirect to https, or use no entry point that docker.entrypoints lists");
         }
@@ -209,8 +218,10 @@ final class TraefikLabels {
                     ? refusal + " (scrimp.domains turns off the container's middlewares, so replace them too)"
                     : refusal);
         }
-        // A refusal closes the routes, which must not block the container that Traefik prefers.
-        routers.removeIf(neighbours::replace);
+        if (!refusals.isEmpty()) {
+            // A refusal closes the routes, which must not block the container that Traefik prefers.
+            routers.removeIf(neighbours::replace);
+        }
         return new Translation(applications(neighbours), refusals, Translation.Kind.TRAEFIK);
     }
 
@@ -234,8 +245,9 @@ final class TraefikLabels {
         // so that they are skipped as duplicates.
         routers.sort(Comparator.comparing(router -> router.middlewares().redirects()));
         for (Router router : routers) {
-            TraefikRule rule = router.rule();
-            if (served.add(rule) || !router.middlewares().redirects()) {
+            Optional<Router> remainder = refusals.isEmpty() ? neighbours.remainderOf(router) : Optional.of(router);
+            TraefikRule rule = remainder.orElse(router).rule();
+            if (served.add(router.rule()) || !router.middlewares().redirects()) {
                 Map<String, String> application = service(router.name(), router.keys());
                 application.put("paths", String.join(",", rule.paths()));
                 if (rule.domains().isEmpty()) {
@@ -250,21 +262,24 @@ final class TraefikLabels {
                     filter.forEach((key, value) -> application.put(prefix + key, value));
                 }
                 Set<String> hosts = neighbours.hostsWonBy(router, routers);
-                if (!hosts.isEmpty()) {
+                if (!hosts.isEmpty() && remainder.isPresent()) {
                     Map<String, String> copy = new HashMap<>(application);
                     copy.put("domains", String.join(",", hosts));
                     onOtherHosts.put(router.name() + ".hosts", copy);
                 }
                 names.putIfAbsent(application, router.name());
-                domains.computeIfAbsent(application, same -> new LinkedHashSet<>())
-                        .addAll(rule.domains());
+                if (remainder.isPresent()) {
+                    domains.computeIfAbsent(application, same -> new LinkedHashSet<>())
+                            .addAll(rule.domains());
+                }
             }
         }
         Map<String, Map<String, String>> applications = new LinkedHashMap<>();
         domains.forEach((application, hosts) -> {
             Map<String, String> whole = new HashMap<>(application);
             whole.putIfAbsent("domains", String.join(",", hosts));
-            applications.put(domains.size() == 1 ? "" : names.getOrDefault(application, ""), whole);
+            // Hidden applications count too, so that the others keep their names.
+            applications.put(names.size() == 1 ? "" : names.getOrDefault(application, ""), whole);
         });
         applications.putAll(onOtherHosts);
         return applications;

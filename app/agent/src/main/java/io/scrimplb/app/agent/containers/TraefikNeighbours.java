@@ -63,6 +63,19 @@ record TraefikNeighbours(Map<String, List<Definition>> middlewares, List<Neighbo
                                     other.routers.stream().map(Router::rule).anyMatch(router.rule()::overlaps));
         }
 
+        /** Returns patterns for the requests that Traefik sends to this container, but Scrimp LB to {@code other}. */
+        Set<String> requestsLostTo(Neighbour other) {
+            Set<String> patterns = new TreeSet<>();
+            for (Router router : routers) {
+                other.routers.stream()
+                        .filter(router::mayWinOver)
+                        .flatMap(outer -> partialSegments(router.rule(), outer.rule()).stream())
+                        .forEach(condition -> patterns.add(
+                                condition.getOrDefault("when.domains", "*") + condition.get("when.exact-paths")));
+            }
+            return patterns;
+        }
+
         /** Returns the routers that compete for requests. As in Traefik, the container must be running and healthy. */
         private Stream<Router> activeRouters() {
             return valid && container.state() == Container.State.RUNNING ? routers.stream() : Stream.empty();
@@ -82,6 +95,24 @@ record TraefikNeighbours(Map<String, List<Definition>> middlewares, List<Neighbo
                         .map(other -> other.name() + " of the container "
                                 + neighbour.container().name()))
                 .findFirst();
+    }
+
+    /**
+     * Returns {@code router} without the domains and paths that it loses completely to other containers, or empty if
+     * nothing remains.
+     */
+    Optional<Router> remainderOf(Router router) {
+        Set<String> domains = new LinkedHashSet<>(router.rule().domains());
+        Set<String> paths = new LinkedHashSet<>(router.rule().paths());
+        domains.removeIf(domain -> paths.stream().allMatch(path -> loses(router, Set.of(domain), path)));
+        paths.removeIf(path -> router.rule().domains().isEmpty()
+                ? loses(router, Set.of(), path)
+                : domains.stream().allMatch(domain -> loses(router, Set.of(domain), path)));
+        return paths.isEmpty() ? Optional.empty() : Optional.of(router.withRoutes(domains, paths));
+    }
+
+    private boolean loses(Router router, Set<String> domains, String path) {
+        return winnerOver(router.withRoutes(domains, Set.of(path))).isPresent();
     }
 
     /** Returns whether a router with a higher priority has one of the routes of {@code router}. */

@@ -239,6 +239,46 @@ final class TraefikLabelsTest {
         assertThat(table.unconfirmedRoutes()).isEmpty();
     }
 
+    @ParameterizedTest
+    @CsvSource({"R.a.rule=Host(`a.test`)||Host(`b.test`)", "R.c.rule=Host(`b.test`)"})
+    void aContainerThatLosesOneHostKeepsItsOthers(String labels) {
+        run("web", USER + LAN + labels);
+        run("notice", "R.n.rule=Host(`b.test`) R.n.priority=100");
+        assertThat(table.unconfirmedRoutes()).containsExactly("notice: b.test/ (open to everybody)", PROTECTED);
+    }
+
+    @Test
+    void hidingAProtectedRouterNeitherRenamesNorOpensItsSibling() throws IOException {
+        var confirmation = new TraefikConfirmation(state);
+        confirmation.confirm();
+        table = table(confirmation);
+        run("web", RULE + LAN + "R.b.rule=Host(`a.test`)&&PathPrefix(`/admin`) R.b.middlewares=m");
+        var before = table.result(now, true).applications().get(0);
+        run("rival", "R.n.rule=Host(`a.test`)&&PathPrefix(`/adm`) R.n.priority=100");
+        assertThat(before.application().paths()).containsExactly("/");
+        assertThat(table.result(now, true).applications()).contains(before);
+        assertThat(table.result(now, true).problems()).isEmpty();
+    }
+
+    @Test
+    void aNeighboursInvalidLabelsDoNotCloseASite() {
+        run("web", "R.a.rule=PathPrefix(`/`)");
+        run("typo", "R.b.rule=Host(`a..test`)&&PathPrefix(`/x`) R.b.middlewares=m@file");
+        assertThat(table.unconfirmedRoutes()).containsExactly("web: */ (open to everybody)");
+    }
+
+    @Test
+    void theConfirmationNamesTheRequestsThatChangeContainers() {
+        run("hook", "R.c.rule=Host(`a.test`)&&Method(`POST`)");
+        assertThat(table.confirmationLines()).isEmpty();
+        run("web", RULE);
+        run("admin", "R.b.rule=Host(`a.test`)&&PathPrefix(`/admin`)");
+        assertThat(table.confirmationLines())
+                .hasSize(4)
+                .anyMatch(line -> line.contains("a.test/admin* to admin") && line.endsWith("reach web"))
+                .anyMatch(line -> line.contains("hook is not served"));
+    }
+
     @Test
     void theAdviceToReplaceARuleMentionsItsMiddlewares() {
         run("web", USER + LAN + "R.a.rule=HostRegexp(`.+`)");
