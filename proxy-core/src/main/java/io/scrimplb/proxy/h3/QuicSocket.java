@@ -15,6 +15,7 @@ import io.netty.handler.codec.quic.QuicSslContext;
 import io.scrimplb.proxy.h2.H2Limits;
 import io.scrimplb.proxy.h2.H2Resources;
 import io.scrimplb.proxy.telemetry.DropReason;
+import io.scrimplb.proxy.tls.QuicContexts;
 import io.scrimplb.proxy.transport.ClientAddresses;
 import io.scrimplb.proxy.transport.DatagramSockets;
 import io.scrimplb.proxy.transport.Loop;
@@ -241,6 +242,10 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
         ids.reading(packet.sender().getAddress());
         amplification.received(packet.sender().getAddress(), size);
         boolean ofHandshake = hasLongHeader(datagram);
+        if (ofHandshake) {
+            QuicContexts.setCurrentClient(
+                    ClientAddresses.clientKey(packet.sender().getAddress()));
+        }
         loop.memory().passedToLibrary(size);
         long written = output.written();
         reading = packet;

@@ -29,7 +29,7 @@ public final class OnDemandCertificates {
     /** Session cache size per certificate, at about 1 KiB per session. */
     static final int MAX_SESSIONS = 8;
 
-    /** The period to which the following two limits apply. */
+    /** The period to which the following limits apply. */
     static final Duration PERIOD = Duration.ofSeconds(10);
 
     /** Maximum number of certificates issued per period. */
@@ -38,11 +38,11 @@ public final class OnDemandCertificates {
     /** Maximum number of certificates issued per period for one client. */
     static final int MAX_ISSUED_PER_CLIENT = 50;
 
-    /**
-     * The client key of all QUIC handshakes, whose source addresses may be forged. A refused client falls back to TCP,
-     * where it has its own share. No address has this key.
-     */
-    private static final long QUIC_CLIENTS = -2;
+    /** Maximum number of certificates issued per period for QUIC handshakes, whose source addresses may be forged. */
+    static final int MAX_ISSUED_FOR_QUIC = MAX_ISSUED / 2;
+
+    /** A client has separate shares for TCP and QUIC, so that forged datagrams cannot use up its share for TCP. */
+    private record Client(long key, boolean quic) {}
 
     /** A certificate and its contexts, which are created on first use. */
     private static final class Issued {
@@ -68,8 +68,9 @@ public final class OnDemandCertificates {
     private final List<String> protocols;
     private final LongSupplier nanoTime;
     private final Map<String, Issued> cache = new LinkedHashMap<>(16, 0.75f, true);
-    private final Map<Long, Integer> issuedByClient = new HashMap<>();
+    private final Map<Client, Integer> issuedByClient = new HashMap<>();
     private int issuedInPeriod;
+    private int issuedForQuic;
     private long periodStartNanos;
 
     OnDemandCertificates(
@@ -91,7 +92,7 @@ public final class OnDemandCertificates {
      */
     public synchronized @Nullable SslHandler newHandler(
             String host, long client, ByteBufAllocator allocator, boolean asksForCertificate) {
-        Issued issued = findOrIssue(host, client);
+        Issued issued = findOrIssue(host, new Client(client, false));
         if (issued == null) {
             return null;
         }
@@ -104,8 +105,8 @@ public final class OnDemandCertificates {
     }
 
     /** Returns the context for a QUIC handshake, or null if a limit prevents issuing the certificate. */
-    synchronized @Nullable QuicSslContext quicContext(String host) {
-        Issued issued = findOrIssue(host, QUIC_CLIENTS);
+    synchronized @Nullable QuicSslContext quicContext(String host, long client) {
+        Issued issued = findOrIssue(host, new Client(client, true));
         if (issued == null) {
             return null;
         }
@@ -115,7 +116,7 @@ public final class OnDemandCertificates {
         return issued.quic;
     }
 
-    private @Nullable Issued findOrIssue(String host, long client) {
+    private @Nullable Issued findOrIssue(String host, Client client) {
         Issued issued = cache.get(host);
         if (issued == null && admit(client)) {
             issued = new Issued(issuer.apply(host));
@@ -129,17 +130,21 @@ public final class OnDemandCertificates {
         return issued;
     }
 
-    private boolean admit(long client) {
+    private boolean admit(Client client) {
         long now = nanoTime.getAsLong();
         if (now - periodStartNanos >= PERIOD.toNanos()) {
             periodStartNanos = now;
             issuedInPeriod = 0;
+            issuedForQuic = 0;
             issuedByClient.clear();
         }
-        if (issuedInPeriod >= MAX_ISSUED || issuedByClient.getOrDefault(client, 0) >= MAX_ISSUED_PER_CLIENT) {
+        if (issuedInPeriod >= MAX_ISSUED
+                || (client.quic() && issuedForQuic >= MAX_ISSUED_FOR_QUIC)
+                || issuedByClient.getOrDefault(client, 0) >= MAX_ISSUED_PER_CLIENT) {
             return false;
         }
         issuedInPeriod++;
+        issuedForQuic += client.quic() ? 1 : 0;
         issuedByClient.merge(client, 1, Integer::sum);
         return true;
     }

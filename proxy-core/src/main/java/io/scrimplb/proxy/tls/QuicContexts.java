@@ -26,6 +26,9 @@ public final class QuicContexts {
 
     private record Cache(CertificateTable table, Map<ServerCertificate, QuicSslContext> contexts) {}
 
+    /** The client whose handshake this thread is reading. Netty passes only the host name to the SNI callback. */
+    private static final ThreadLocal<Long> CLIENT = ThreadLocal.withInitial(() -> 0L);
+
     private final Supplier<CertificateTable> certificates;
     private final Predicate<String> onlyTcp;
     private volatile Cache cache = new Cache(CertificateTable.EMPTY, Map.of());
@@ -50,6 +53,15 @@ public final class QuicContexts {
         return context("", local);
     }
 
+    /**
+     * Records the sender of a handshake packet. Call it on the event loop before passing the packet to the codec.
+     *
+     * @param client the key of the sender's IPv4 address or IPv6 network
+     */
+    public static void setCurrentClient(long client) {
+        CLIENT.set(client);
+    }
+
     @SuppressWarnings("NullAway") // Null makes Netty end the handshake.
     private QuicSslContext named(@Nullable String sent, ServerCertificate initial) {
         String host = sent == null ? "" : Objects.requireNonNullElse(ClientHelloParser.hostName(sent), "");
@@ -69,7 +81,7 @@ public final class QuicContexts {
             return null;
         }
         OnDemandCertificates onDemand = certificate.onDemand(host);
-        return onDemand == null ? context(table, certificate) : onDemand.quicContext(host);
+        return onDemand == null ? context(table, certificate) : onDemand.quicContext(host, CLIENT.get());
     }
 
     private QuicSslContext context(CertificateTable table, ServerCertificate certificate) {

@@ -50,6 +50,27 @@ class OnDemandCertificatesTest {
     }
 
     @Test
+    void aQuicClientUsesUpOnlyItsOwnShareForQuic() {
+        for (int i = 0; i <= MAX_ISSUED_PER_CLIENT; i++) {
+            assertThat(certificates.quicContext(i + ".lan", 1) != null).isEqualTo(i < MAX_ISSUED_PER_CLIENT);
+        }
+        assertThat(certificates.quicContext("other.lan", 2)).isNotNull();
+        assertThat(isServed("tcp.lan", 1)).isTrue();
+    }
+
+    @Test
+    void forgedQuicAddressesCannotBlockTcp() {
+        for (int i = 0; i < MAX_ISSUED; i++) {
+            assertThat(certificates.quicContext(i + ".lan", i) != null)
+                    .isEqualTo(i < OnDemandCertificates.MAX_ISSUED_FOR_QUIC);
+        }
+        assertThat(isServed("tcp.lan", 1)).isTrue();
+
+        nowNanos += OnDemandCertificates.PERIOD.toNanos();
+        assertThat(certificates.quicContext("later.lan", 1)).isNotNull();
+    }
+
+    @Test
     void atTheOverallLimitOnlyRecentlyUsedNamesAreServed() {
         for (int i = 0; i < MAX_ISSUED; i++) {
             assertThat(isServed(i + ".lan", i)).isTrue();

@@ -17,6 +17,7 @@ import io.scrimplb.app.routing.balancer.BalancerExtension;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.CertificateSpec;
 import io.scrimplb.proxy.spec.ProxySpec;
+import io.scrimplb.proxy.spec.RouteSpec;
 import io.scrimplb.proxy.spec.SpecProblem;
 import java.nio.file.Files;
 import java.util.HashSet;
@@ -28,6 +29,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Decides which hosts use the {@link LocalCa}, and starts it when a host, an operator or another load balancer first
@@ -35,6 +38,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class LocalCaFeature implements Feature, BalancerExtension {
     private static final int REPLY_SECONDS = 9;
+    private static final Logger log = LoggerFactory.getLogger(LocalCaFeature.class);
 
     private final BalancerCore balancer;
 
@@ -43,6 +47,7 @@ final class LocalCaFeature implements Feature, BalancerExtension {
 
     private final AtomicReference<@Nullable LocalCa> running = new AtomicReference<>();
     private volatile boolean closed;
+    private volatile boolean httpsNoteLogged;
 
     LocalCaFeature(BalancerCore balancer) {
         this.balancer = balancer;
@@ -94,8 +99,7 @@ final class LocalCaFeature implements Feature, BalancerExtension {
         }
         CompletableFuture<Reply> reply = authority().publish(Boolean.parseBoolean(replace));
         // The caller may connect as soon as it has the root, so wait for the proxy. The first round opens the HTTPS
-        // port,
-        // which determines the hosts that need a certificate. The second round installs their certificates.
+        // port, which determines the hosts that need a certificate. The second round installs their certificates.
         reply.thenCompose(saved -> install())
                 .thenCompose(opened -> install())
                 .completeOnTimeout(true, REPLY_SECONDS, TimeUnit.SECONDS)
@@ -120,6 +124,25 @@ final class LocalCaFeature implements Feature, BalancerExtension {
     @Override
     public void applied(ProxySpec spec, List<SpecProblem> problems) {
         update(balancer.registry().plan().certificateHosts().keySet());
+        if (!httpsNoteLogged) {
+            logHttpsNote(spec);
+        }
+    }
+
+    /** Logs how to get HTTPS, because no command prints that note for names that come from files or labels. */
+    private void logHttpsNote(ProxySpec spec) {
+        Set<String> applications = new HashSet<>();
+        for (RouteSpec route : spec.routes()) {
+            if (CertificateNames.isLocal(route.host())) {
+                applications.add(route.upstream());
+            }
+        }
+        if (!applications.isEmpty()) {
+            for (String note : balancer.registry().plan().localHttpsNotes(applications)) {
+                log.info("{}", note);
+                httpsNoteLogged = true;
+            }
+        }
     }
 
     private void update(Set<String> hosts) {

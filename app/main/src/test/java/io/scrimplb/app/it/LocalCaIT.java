@@ -56,6 +56,9 @@ class LocalCaIT {
                         "blog=3000,blog.localhost,localhost,nas.home.arpa,*.apps.lan,*.internal,*.localhost")
                 .under(home));
         assertThat(added).containsOnlyOnce(acme ? "https://blog.localhost" : "run 'scrimp ca'");
+        if (!acme) {
+            lb.awaitLog("to serve local names over HTTPS as well, run 'scrimp ca'");
+        }
         Files.writeString(root(), succeed(rig.scrimp("ca", "-c", file).under(home)));
 
         for (String host : List.of(

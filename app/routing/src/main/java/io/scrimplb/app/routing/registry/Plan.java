@@ -117,7 +117,7 @@ public final class Plan {
     }
 
     /** Returns a note that says how to get HTTPS, if the local names of these applications only wait for that step. */
-    List<String> localHttpsNotes(Set<String> names) {
+    public List<String> localHttpsNotes(Set<String> names) {
         boolean waiting = !policy.material().localRootPublished()
                 && new LocalHttpsRoutes(policy.operator().claims(), routes.assignment(), applications.claims())
                         .derive().stream().anyMatch(route -> names.contains(route.upstream()));
