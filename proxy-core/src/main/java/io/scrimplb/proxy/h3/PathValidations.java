@@ -297,8 +297,9 @@ final class PathValidations {
 
         /** Remembers the challenge, and rejects the path's other small packets. QUIC treats them as lost. */
         private boolean keepOnlyChallenge(DatagramPacket packet) {
+            // The address may be forged. Connections of its real owner have larger buffers, even for small packets.
             if (!packet.recipient().equals(source.sender())
-                    || packet.content().readableBytes() > ChallengeAllocator.SMALL.maxBytes) {
+                    || packet.content().capacity() > ChallengeAllocator.SMALL.maxBytes) {
                 return true;
             }
             // A long acknowledgement pushes the challenge into the second packet.
