@@ -12,6 +12,8 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -167,6 +169,22 @@ class TraefikLabelsIT {
         await("https://a.test/", "notice got");
         engine.state("notice", "exited", "die");
         await("https://a.test/", "site got");
+    }
+
+    @Test
+    void prefixesAreBlockedIfTheirFiltersDoNotFitOrAnotherHostIsMalformed() throws Exception {
+        String prefixes = IntStream.range(0, 40).mapToObj("`/p%dx`"::formatted).collect(Collectors.joining(","));
+        run("site", SITE, "R.any.rule=PathPrefix(`/`)");
+        run("many", "R.many.rule=Host(`a.test`)&&PathPrefix(" + prefixes + ")", "R.many.middlewares=a");
+        run("admin", ADMIN, "R.admin.middlewares=a", "M.a" + USERS);
+        run("typo", "R.typo.rule=Host(`b..test`,`b.test`)&&PathPrefix(`/secret`)", "R.typo.middlewares=a");
+        startBalancer(true);
+        await("https://a.test/", "site got");
+        assertThat(curl("https://a.test/admin2")).contains("HTTP/1.1 401");
+        assertThat(curl("https://a.test/p0x2")).contains("HTTP/1.1 503");
+        assertThat(curl("https://a.test/p39x2")).contains("HTTP/1.1 503");
+        await("https://b.test/", "site got");
+        assertThat(curl("https://b.test/secret2")).contains("HTTP/1.1 503");
     }
 
     @Test

@@ -326,7 +326,7 @@ final class ContainerTable {
 
     private void readLabels(Entry entry) {
         entry.shared = config.readsTraefik() ? middlewares.usedBy(entry.container) : Map.of();
-        var alone = new TraefikNeighbours(entry.shared, List.of());
+        var alone = new TraefikNeighbours(entry.shared, List.of(), Set.of());
         ContainerLabels labels = InheritedLabels.read(entry.container, entry.image, config, alone);
         Neighbour before = entry.routers;
         entry.routers = Neighbour.of(InheritedLabels.own(entry.container, entry.image), labels, config, alone)
@@ -343,24 +343,33 @@ final class ContainerTable {
                                 (Neighbour other) -> other.container().created())
                         .thenComparing(other -> other.container().name()))
                 .toList();
-        ContainerLabels labels = readAmong(entry, neighbours);
+        ContainerLabels labels = readAmong(entry, neighbours, Set.of());
         if (!own.valid() || !labels.hasInvalidLabel()) {
             return labels;
         }
-        // The filters for a neighbour's prefixes are malformed or too large, which must not close this container.
-        List<Neighbour> usable = new ArrayList<>();
-        for (Neighbour neighbour : neighbours) {
-            usable.add(neighbour);
-            if (readAmong(entry, usable).hasInvalidLabel()) {
-                usable.remove(usable.size() - 1);
+        // The neighbours' filters do not fit. Block their prefixes, then restore as many as possible, oldest first.
+        List<String> services =
+                neighbours.stream().map(Neighbour::service).distinct().toList();
+        Set<String> blocked = new HashSet<>(services);
+        labels = readAmong(entry, neighbours, blocked);
+        if (labels.hasInvalidLabel()) {
+            return labels.refused(AgentProblem.CONTAINER_LABEL_UNSUPPORTED.of(
+                    QuotedText.printable(entry.container.name()),
+                    "it would receive requests that other containers protect, and their prefixes cannot be blocked;"
+                            + " simplify the rules of " + QuotedText.line(String.join(", ", services))));
+        }
+        for (String service : services) {
+            blocked.remove(service);
+            if (readAmong(entry, neighbours, blocked).hasInvalidLabel()) {
+                blocked.add(service);
             }
         }
-        return readAmong(entry, usable);
+        return readAmong(entry, neighbours, blocked);
     }
 
-    private ContainerLabels readAmong(Entry entry, List<Neighbour> neighbours) {
+    private ContainerLabels readAmong(Entry entry, List<Neighbour> neighbours, Set<String> blocked) {
         return InheritedLabels.read(
-                entry.container, entry.image, config, new TraefikNeighbours(entry.shared, neighbours));
+                entry.container, entry.image, config, new TraefikNeighbours(entry.shared, neighbours, blocked));
     }
 
     /** Updates the containers that are affected by a change to another container's Traefik routers. */

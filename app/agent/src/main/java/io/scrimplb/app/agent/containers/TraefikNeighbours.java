@@ -4,7 +4,11 @@ import io.scrimplb.app.agent.config.DockerConfig;
 import io.scrimplb.app.agent.containers.TraefikDefinitions.Definition;
 import io.scrimplb.app.agent.containers.TraefikLabels.Router;
 import io.scrimplb.app.agent.containers.engine.Container;
+import io.scrimplb.app.model.schema.BadValueException;
+import io.scrimplb.app.model.schema.NetworkTypes;
 import io.scrimplb.proxy.spec.PathPrefix;
+import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -13,6 +17,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 
@@ -22,9 +27,12 @@ import java.util.stream.Stream;
  *
  * @param middlewares the definitions of the middlewares that the container uses
  * @param containers the containers of other services whose routers match some of the same requests
+ * @param blocked the services whose filters do not fit into the container's, so that their protected prefixes get 503
  */
-record TraefikNeighbours(Map<String, List<Definition>> middlewares, List<Neighbour> containers) {
-    static final TraefikNeighbours NONE = new TraefikNeighbours(Map.of(), List.of());
+record TraefikNeighbours(Map<String, List<Definition>> middlewares, List<Neighbour> containers, Set<String> blocked) {
+    static final TraefikNeighbours NONE = new TraefikNeighbours(Map.of(), List.of(), Set.of());
+
+    private static final Map<String, String> BLOCK = Map.of("respond", "503");
 
     /**
      * The routers of one container.
@@ -155,32 +163,67 @@ record TraefikNeighbours(Map<String, List<Definition>> middlewares, List<Neighbo
      */
     Set<Map<String, String>> protectionWithin(Router router) {
         Set<Map<String, String>> filters = new LinkedHashSet<>();
+        Set<Map<String, String>> blockedPrefixes = new LinkedHashSet<>();
         for (Neighbour neighbour : containers) {
             for (Router other : neighbour.routers()) {
-                if (!other.mayWinOver(router)) {
+                List<Map<String, String>> missing = new ArrayList<>(protection(neighbour, other));
+                missing.removeIf(router.middlewares()::enforces);
+                if (missing.isEmpty() || !other.mayWinOver(router)) {
                     continue;
                 }
-                for (Map<String, String> condition : partialSegments(other.rule(), router.rule())) {
-                    for (Map<String, String> filter : protection(neighbour, other)) {
-                        if (!router.middlewares().enforces(filter)) {
-                            Map<String, String> conditional = new HashMap<>(filter);
-                            // The password is meant for the other container.
-                            conditional.remove(TraefikMiddlewares.FORWARD_PASSWORD);
-                            conditional.putAll(condition);
-                            filters.add(conditional);
-                        }
+                List<Map<String, String>> conditions = partialSegments(other.rule(), router.rule());
+                if (blocked.contains(neighbour.service())) {
+                    blockedPrefixes.addAll(conditions);
+                    continue;
+                }
+                for (Map<String, String> condition : conditions) {
+                    for (Map<String, String> filter : missing) {
+                        Map<String, String> conditional = new HashMap<>(filter);
+                        // The password is meant for the other container.
+                        conditional.remove(TraefikMiddlewares.FORWARD_PASSWORD);
+                        conditional.putAll(condition);
+                        filters.add(conditional);
                     }
                 }
             }
         }
+        filters.addAll(blockingFilters(blockedPrefixes));
         return filters;
+    }
+
+    /** Returns filters that block the given {@link #partialSegments}. Prefixes on the same hosts share one filter. */
+    private static Collection<Map<String, String>> blockingFilters(Set<Map<String, String>> conditions) {
+        Map<String, Map<String, String>> byHosts = new TreeMap<>();
+        for (Map<String, String> condition : conditions) {
+            Map<String, String> filter =
+                    byHosts.computeIfAbsent(condition.getOrDefault("when.domains", ""), hosts -> new HashMap<>(BLOCK));
+            String earlierPaths = filter.get("when.exact-paths");
+            filter.putAll(condition);
+            if (earlierPaths != null) {
+                filter.put("when.exact-paths", earlierPaths + "," + condition.get("when.exact-paths"));
+            }
+        }
+        return byHosts.values();
     }
 
     /** Returns conditions for the prefixes of {@code inner} that can end within a segment on a route of {@code outer}. */
     private static List<Map<String, String>> partialSegments(TraefikRule inner, TraefikRule outer) {
         Set<String> paths = new TreeSet<>(inner.paths());
         paths.removeIf(path -> path.endsWith("/") || outer.paths().contains(path) || PathPrefix.fault(path) != null);
-        return new TraefikRule(inner.domains(), paths).conditionsWithin(outer);
+        Set<String> hosts = new TreeSet<>(inner.domains());
+        if (hosts.removeIf(TraefikNeighbours::isMalformedHost) && hosts.isEmpty()) {
+            return List.of();
+        }
+        return new TraefikRule(hosts, paths).conditionsWithin(outer);
+    }
+
+    private static boolean isMalformedHost(String host) {
+        try {
+            NetworkTypes.DOMAIN_OR_ADDRESS.parse(host);
+            return false;
+        } catch (BadValueException malformed) {
+            return true;
+        }
     }
 
     private static List<Map<String, String>> protection(Neighbour neighbour, Router router) {
@@ -190,6 +233,6 @@ record TraefikNeighbours(Map<String, List<Definition>> middlewares, List<Neighbo
         // A middleware that cannot be translated may be a protection. Traefik's own dashboard needs none any more.
         boolean mayProtect = router.keys().containsKey("middlewares")
                 && !router.keys().getOrDefault("service", "").endsWith("@internal");
-        return mayProtect ? List.of(Map.of("respond", "503")) : List.of();
+        return mayProtect ? List.of(BLOCK) : List.of();
     }
 }

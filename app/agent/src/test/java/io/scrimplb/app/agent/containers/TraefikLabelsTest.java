@@ -268,6 +268,20 @@ final class TraefikLabelsTest {
     }
 
     @Test
+    void aSiteIsRefusedWhileItsNeighboursPrefixesCanNeitherBeProtectedNorBlocked() {
+        run("web", "R.a.rule=PathPrefix(`/`)");
+        var routers = new StringBuilder(LAN);
+        for (int i = 0; i < 33; i++) {
+            routers.append("R.r%1$d.rule=Host(`h%1$d.test`)&&PathPrefix(`/p%1$d`) R.r%1$d.middlewares=m ".formatted(i));
+        }
+        run("admin", routers.toString());
+        assertThat(table.unconfirmedRoutes()).noneMatch(route -> route.startsWith("web:"));
+        assertThat(table.result(now, true).problems().toString()).contains("simplify the rules of admin");
+        table.remove("admin");
+        assertThat(table.unconfirmedRoutes()).containsExactly("web: */ (open to everybody)");
+    }
+
+    @Test
     void theConfirmationNamesTheRequestsThatChangeContainers() {
         run("hook", "R.c.rule=Host(`a.test`)&&Method(`POST`)");
         assertThat(table.confirmationLines()).isEmpty();
