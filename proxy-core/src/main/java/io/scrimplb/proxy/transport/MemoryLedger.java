@@ -367,7 +367,8 @@ public final class MemoryLedger {
         if (channel != null && mayLog(nowNanos)) {
             log.warn(
                     "the memory for connections is exhausted: closing connections of the clients that use the"
-                            + " most memory, such as {}. If this traffic is normal, raise limits.memory",
+                            + " most memory, such as {}. If this traffic is normal, raise limits.memory"
+                            + " and any container memory limit",
                     order.largestOfSameOwner(holder).clientText());
         }
         close(holder);

@@ -168,7 +168,8 @@ final class ListFile {
             throw new UnusableException("The file has more than " + MAX_NETWORKS + " networks");
         } else if (builder.memoryBytes() > heapBytes) {
             throw new UnusableException("The file needs more than the " + heapBytes / 1000
-                    + " kB of memory that are left for lists; shorten it, or raise limits.memory");
+                    + " kB of memory that are left for lists; shorten it, or raise limits.memory"
+                    + " and any container memory limit");
         }
     }
 

@@ -31,8 +31,8 @@ public final class StaticBackendLimit {
                 ? Optional.empty()
                 : Optional.of(
                         count + " static backends do not fit into the memory of this load balancer, which has room for "
-                                + MAX + "; raise limits.memory and restart the load balancer, or remove some"
-                                + " static backends");
+                                + MAX + "; raise limits.memory and any container memory limit, then restart the load"
+                                + " balancer. Alternatively, remove some static backends");
     }
 
     /**

@@ -247,7 +247,8 @@ final class ScrimpProgram {
         if (failure instanceof OutOfMemoryError) {
             context.err()
                     .println("scrimp: out of memory (" + CommandSpecs.oneLine(failure)
-                            + "); raise limits.memory, or make the configuration smaller");
+                            + "); raise limits.memory and any container memory limit, or"
+                            + " make the configuration smaller");
             return ExitCode.FAILURE;
         }
         context.err()

@@ -181,7 +181,7 @@ public final class LeaseService implements Feature {
                     .orElseThrow(() -> refused(
                             "there is no room for this announcement, because the existing ones are too numerous or"
                                     + " too large; remove unused announcements, make the remaining ones smaller, or raise"
-                                    + " limits.memory on the load balancer",
+                                    + " limits.memory and any container memory limit on the load balancer",
                             true));
             boolean known = before != null && before.endpoint().equals(wanted);
             Duration timeout = known && storage.saved().isDone() ? CHECK_AGAIN : STORE_WAIT;

@@ -147,10 +147,11 @@ public enum RegistryProblem implements ProblemCode {
     TOO_MANY_TENANT_APPLICATIONS(ofMember(
             "A member with a join token may have at most {limit} applications, so {count} are left out: {applications}.",
             "Announce fewer applications.")),
-    NO_ROOM_FOR_APPLICATIONS(ofMember(
-            "The member offers {count} more applications than the load balancer has room for. These are left"
-                    + " out: {applications}.",
-            "Announce fewer applications, or raise limits.memory of the load balancer.")),
+    NO_ROOM_FOR_APPLICATIONS(
+            ofMember(
+                    "The member offers {count} more applications than the load balancer has room for. These are left"
+                            + " out: {applications}.",
+                    "Announce fewer applications, or raise limits.memory and any container memory limit on the load balancer.")),
     NO_ROOM_FOR_ENDPOINTS(leftOut(
             "{source} offers more endpoints than the load balancer has room for, so only {count} are used.",
             "Announce fewer endpoints.")),

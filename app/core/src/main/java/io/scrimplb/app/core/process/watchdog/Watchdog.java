@@ -63,7 +63,8 @@ public final class Watchdog implements AutoCloseable {
      * The final message for an out-of-memory exit. It is built in advance, because nothing can be allocated once memory
      * has run out.
      */
-    private final byte[] outOfMemory = line("out of memory", "Raise limits.memory or -Xmx, and please report this");
+    private final byte[] outOfMemory =
+            line("out of memory", "Raise limits.memory or -Xmx and any container memory limit, and please report this");
 
     private long lastNanos;
     private volatile boolean closed;
