@@ -134,6 +134,7 @@ END
 
 # finish PAGE STEP LOAD_BALANCER BACKEND ADDRESS_OF_LOAD_BALANCER
 finish() {
+  ! grep 'WARN BackendApplications' "$work/$4/output" || fail "the backend warns about its applications, although --app gave it one"
   has "the answer at the end of $1" "$answer" "$(follow "$3" "$1" "$2")"
   ! grep '" 403 ' "$work/store.log" || fail "the policies of aws.md do not allow all that the program does"
   check_stranger "$4" "$5"

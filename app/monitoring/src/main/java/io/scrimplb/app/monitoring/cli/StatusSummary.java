@@ -95,10 +95,10 @@ final class StatusSummary {
         return trouble(fleet, applications)
                 .orElseGet(() -> "No known problem: "
                         + count(applications.size(), "application")
+                        + ", served by " + count(fleet, Role.LOAD_BALANCER)
                         + (fleet.machines().stream().anyMatch(member -> member.role() == Role.BACKEND)
-                                ? " on " + count(fleet, Role.BACKEND)
-                                : "")
-                        + ", served by " + count(fleet, Role.LOAD_BALANCER));
+                                ? " and " + count(fleet, Role.BACKEND)
+                                : ""));
     }
 
     /**

@@ -64,7 +64,7 @@ class StatusSummaryTest {
                 null);
 
         assertThat(StatusSummary.sentence(fleet(), List.of(blog)))
-                .isEqualTo("No known problem: 1 application on 1 backend, served by 2 load balancers");
+                .isEqualTo("No known problem: 1 application, served by 2 load balancers and 1 backend");
         assertThat(StatusSummary.sentence(fleet(), List.of()))
                 .startsWith("There is no application yet. Add one: scrimp add");
         assertThat(StatusSummary.sentence(viewOf(alone), List.of(blog)))
