@@ -25,7 +25,7 @@ connect_to_internet() {
   ip -n "$1" route add default via 203.0.113.1
 }
 
-# make_machine NAME [docker]: its files are in $work/NAME/root, and its network has its name.
+# make_machine NAME [ROOT]: its files are in $work/NAME/root, and its network has its name.
 make_machine() {
   local home=$work/$1
   mkdir -p "$home"/{changes,overlay,root}
@@ -34,7 +34,7 @@ make_machine() {
   [[ ${2:-} != docker ]] || mkdir "$home/docker"
   echo "$1" >"$home/root/etc/hostname"
   printf '127.0.0.1 localhost\n127.0.1.1 %s\n' "$1" >"$home/root/etc/hosts"
-  cp "$deb" "$home/root/home/admin/"
+  install -D -m 644 -t "$home/root/home/admin" "$deb"
   make_network "$1"
 }
 

@@ -363,7 +363,12 @@ public final class DatagramSockets implements BoundPort {
             if (ctx.channel().config() instanceof EpollDatagramChannelConfig epoll) {
                 // Make Netty report which local address each datagram was sent to (IPv4 only). This does not work with
                 // batched reads, so turn those off by setting the payload size to 0.
-                epoll.setIpRecvOrigDestAddr(true).setMaxDatagramPayloadSize(0);
+                try {
+                    epoll.setIpRecvOrigDestAddr(true).setMaxDatagramPayloadSize(0);
+                } catch (ChannelException e) {
+                    // Emulators such as QEMU lack this option. New addresses are then found by scanning, as for IPv6.
+                    log.debug("cannot learn the destination addresses of datagrams: {}", e.getMessage());
+                }
             }
         }
 
