@@ -1,4 +1,5 @@
-# A tag such as v1.0.0 makes the draft of a release, with the files of app/dist/build for both processors.
+# A tag such as v1.0.0 publishes the release files, the image, and the site with install.sh and the APT repository.
+# CONTRIBUTING.md lists the settings that the repository needs.
 name: Release
 
 on:
@@ -9,24 +10,29 @@ permissions:
   contents: read
 
 jobs:
-  version:
+  settings:
     runs-on: ubuntu-24.04
     timeout-minutes: 5
+    permissions:
+      contents: read
+      pages: read
     steps:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
-      - name: The tag names the version in pom.xml
-        run: |
-          version=$(sed -n 's|.*<version>\(.*\)</version>.*|\1|p;T;q' pom.xml)
-          [ "$GITHUB_REF_NAME" = "v$version" ] || { echo "The tag is $GITHUB_REF_NAME, but pom.xml has $version."; exit 1; }
+      - id: pages
+        uses: actions/configure-pages@v5
+      - run: app/dist/publish check
+        env:
+          SITE_URL: ${{ steps.pages.outputs.base_url }}
+          RELEASE_SIGNING_KEY: ${{ secrets.RELEASE_SIGNING_KEY }}
 
   tests:
-    needs: version
+    needs: settings
     uses: ./.github/workflows/tests.yml
 
   full:
-    needs: version
+    needs: settings
     uses: ./.github/workflows/nightly.yml
 
   # After the tests, so that nothing that they download can replace an uploaded file.
@@ -73,17 +79,40 @@ jobs:
   publish:
     needs: build
     runs-on: ubuntu-24.04
-    timeout-minutes: 15
+    timeout-minutes: 30
+    # One at a time, so that an older version cannot replace the site of a newer one.
+    concurrency: publish
+    environment: github-pages
     permissions:
       contents: write
+      packages: write
+      pages: write
+      id-token: write
     steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - id: pages
+        uses: actions/configure-pages@v5
       - uses: actions/download-artifact@v5
         with:
           pattern: "{ubuntu-24.04,ubuntu-24.04-arm}"
           merge-multiple: true
-      - run: |
-          sha256sum scrimp* >SHA256SUMS
-          gh release create "$GITHUB_REF_NAME" --repo "$GITHUB_REPOSITORY" --verify-tag --draft \
-            --title "Scrimp LB ${GITHUB_REF_NAME#v}" --notes "CHANGELOG.md lists the changes." scrimp* SHA256SUMS
+          path: app/target/release
+      - id: release
+        run: app/dist/publish release
         env:
+          SITE_URL: ${{ steps.pages.outputs.base_url }}
+          RELEASE_SIGNING_KEY: ${{ secrets.RELEASE_SIGNING_KEY }}
+          REGISTRY: ghcr.io
           GH_TOKEN: ${{ github.token }}
+      # Each attempt has its own artifact, because the deployment refuses two with the same name.
+      - if: steps.release.outputs.latest == 'true'
+        uses: actions/upload-pages-artifact@v4
+        with:
+          name: site-${{ github.run_attempt }}
+          path: app/target/site
+      - if: steps.release.outputs.latest == 'true'
+        uses: actions/deploy-pages@v4
+        with:
+          artifact_name: site-${{ github.run_attempt }}

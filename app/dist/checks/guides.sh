@@ -3,7 +3,7 @@
 # and cloud.py for S3, Spaces and the metadata of EC2.
 
 docs=$top/app/docs
-providers=(acme.test my-seeds.s3.eu-west-1.amazonaws.com fra1.digitaloceanspaces.com)
+providers=(acme.test releases.test my-seeds.s3.eu-west-1.amazonaws.com fra1.digitaloceanspaces.com)
 # Where blog.example.com leads.
 public=203.0.113.10
 vps=getting-started/vps.md
