@@ -21,7 +21,8 @@ make_recording() {
   record_visit https://shop.example.com/
   record vps 'sudo scrimp status'
 
-  grep -Ev '^\S+Z INFO ' "$transcript" | python3 "$checks/recording.py" >"$docs/images/terminal.svg"
+  # '^@' is the terminal's echo of the end of its input.
+  sed -E 's/^\^@//; /^\S+Z INFO /d' "$transcript" | python3 "$checks/recording.py" >"$docs/images/terminal.svg"
   say "wrote app/docs/images/terminal.svg"
   shut_down home
   shut_down vps
