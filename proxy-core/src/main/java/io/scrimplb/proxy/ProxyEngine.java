@@ -478,6 +478,14 @@ public final class ProxyEngine implements ProxyServer {
         return context.snapshot().revision();
     }
 
+    /**
+     * Records that another proxy has taken over the ports. {@link MemberReports#abandonHolds} then redirects waiting
+     * clients to that proxy instead of answering 503.
+     */
+    public void markReplaced() {
+        context.markReplaced();
+    }
+
     @Override
     public boolean drain(Duration limit, boolean hurry) {
         long deadline = System.nanoTime() + limit.toNanos();

@@ -10,6 +10,7 @@ import io.scrimplb.proxy.http.HeaderEdit;
 import io.scrimplb.proxy.http.HeaderEdits;
 import io.scrimplb.proxy.http.RequestHead;
 import io.scrimplb.proxy.http.RequestIds;
+import io.scrimplb.proxy.http.RequestPath;
 import io.scrimplb.proxy.http.ResponseHead;
 import io.scrimplb.proxy.http.ScriptContext;
 import io.scrimplb.proxy.upstream.Upstream;
@@ -103,6 +104,9 @@ public final class RequestFacts {
     /** The client's {@code Upgrade} value, or empty if no upgrade was requested. */
     String upgrade = "";
 
+    /** The {@code Location} that makes the client repeat this request, or empty if none was recorded. */
+    String retryLocation = "";
+
     /** Whether a parent in a tree of load balancers sent the request. */
     boolean fromParent;
 
@@ -126,6 +130,16 @@ public final class RequestFacts {
         if (trusted) {
             forwardedClient = ClientPeer.literal(client).getBytes(StandardCharsets.US_ASCII);
             treeClient = fromParent || to.levelsBelow() > 0 ? forwardedClient : null;
+        }
+    }
+
+    /** Sets {@link #retryLocation}, except for WebSocket and gRPC clients, which do not follow redirects. */
+    void recordRetryLocation(RequestHead head) {
+        String type = head.firstValue("content-type");
+        String target = RequestPath.encodeNonAscii(head.text(head.pathStart, head.targetEnd));
+        if (target.startsWith("/") && !head.upgrade && (type == null || !type.startsWith("application/grpc"))) {
+            // Without the dot segment, a client would read the start of such a path as a host name.
+            retryLocation = target.startsWith("//") || target.startsWith("/\\") ? "/." + target : target;
         }
     }
 
@@ -167,6 +181,7 @@ public final class RequestFacts {
     /** Returns the heap used by the fields whose size the client controls. */
     int keptBytes() {
         return upgrade.length()
+                + retryLocation.length()
                 + requestEdits.bytes()
                 + responseEdits.bytes()
                 + (rewritten == null ? 0 : rewritten.keptBytes())
@@ -189,6 +204,7 @@ public final class RequestFacts {
         rewritten = null;
         destination = null;
         upgrade = "";
+        retryLocation = "";
         requestEdits.clear();
         responseEdits.clear();
     }

@@ -11,6 +11,8 @@ import io.scrimplb.proxy.UpstreamUsage.OfEndpoint;
 import io.scrimplb.proxy.UpstreamUsage.Role;
 import io.scrimplb.proxy.health.Hold;
 import io.scrimplb.proxy.http.LocalReply;
+import io.scrimplb.proxy.partners.H2Client;
+import io.scrimplb.proxy.partners.H2Frame;
 import io.scrimplb.proxy.partners.HttpEndpoint;
 import io.scrimplb.proxy.partners.RawClient;
 import io.scrimplb.proxy.partners.RawResponse;
@@ -267,6 +269,29 @@ class HoldTest {
         assertThat(client.response().text()).contains("could not be started");
         hold(a.address(), Hold.NONE);
         assertThat(get("/").text()).isEqualTo("a");
+    }
+
+    @Test
+    void aReplacedProxySendsWaitingClientsToANewConnection() throws Exception {
+        proxy.start(SpecBuilder.webTo(a.address()));
+        hold(a.address(), Hold.SLEEPING);
+        RawClient client = proxy.client()
+                .head("POST /a?b=c HTTP/1.1", "Host: a.test", "Content-Length: 2")
+                .send("hi");
+        H2Client browser = proxy.with(H2Client.connect(proxy.web()));
+        int stream = browser.get("a.test", "/", "user-agent: Mozilla/5.0");
+        until(() -> usage(a.address()).waiting() == 2);
+
+        proxy.server().markReplaced();
+        proxy.server().members().abandonHolds();
+
+        RawResponse response = client.response();
+        assertThat(response.status()).isEqualTo(307);
+        assertThat(response.head().all("Location")).containsExactly("/a?b=c");
+        assertThat(response.head().all("Connection")).containsExactly("close");
+        assertThat(browser.next(H2Frame.GOAWAY, 0).errorCode()).isEqualTo(H2Frame.NO_ERROR);
+        assertThat(browser.response(stream).status()).isEqualTo(307);
+        assertThat(get("//other.test/").head().all("Location")).containsExactly("/.//other.test/");
     }
 
     @Test

@@ -36,6 +36,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Deploys and sleep with two load balancers. The first one has the application {@code blog} itself, and the second one reaches that through
@@ -304,10 +306,14 @@ class DeployIT {
     }
 
     private void aRequestDuringAReplacementWakesIt(Hosted application, Scrimp before, Path file) throws Exception {
+        HttpClientConnection existing = rig.closing(new HttpClientConnection(listen[0]));
+        existing.send("unknown.test", "/");
+        assertThat(existing.receive().status()).isEqualTo(404);
         rig.scrimp("lb", "--replace", "-c", file.toString())
                 .environment("STATE_DIRECTORY", file + ".state")
                 .start();
         String paused = before.awaitLog("new connections wait up to");
+        existing.send(application.host(), "/");
 
         String body =
                 HttpClientConnection.get(listen[0], application.host(), "/").body();
@@ -318,6 +324,84 @@ class DeployIT {
         if (handover.toSeconds() < 8) {
             assertThat(body).isEqualTo("awake");
         }
+        assertThat(existing.receive().status()).isEqualTo(307);
+    }
+
+    @Test
+    void aRestartLosesNoRequestOfAnotherApplicationOnThePort() throws Exception {
+        Hosted blog = new Hosted("blog");
+        Path file = balancerFile(new Site(rig, directory), 0, blog.adminPort, config -> {
+            ObjectNode first = define(config, blog).put("listen-port", listen[0]);
+            config.withArray("/backend-config/applications")
+                    .add(first.deepCopy().put("name", "admin").put("domains", "admin.test"));
+        });
+        start(blog.port, "first");
+        launch("lb", file).start();
+        Waiting.routed(listen[0], "admin.test", "first");
+        Scrimp deploy = deploy(blog, "--", "sh", "-c", "echo stop it now; read started");
+        deploy.awaitStdout(line -> line.equals("stop it now"), "that the command runs");
+
+        HttpClientConnection client = rig.closing(new HttpClientConnection(listen[0]));
+        client.send("admin.test", "/");
+        assertThat(new Admin(blog.adminPort).get("/api/v1/applications/admin").body())
+                .contains("\"held\"");
+        stop(blog.port);
+        start(blog.port, "second");
+        deploy.say("");
+
+        assertThat(client.receive().body()).isEqualTo("second");
+        assertThat(deploy.awaitExit()).as(deploy.report()).isZero();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"lb", "backend"})
+    void aDrainOutlastsAReplacementOrRestartUntilItIsUndone(String role) throws Exception {
+        Site site = new Site(rig, directory);
+        Hosted own = new Hosted("blog");
+        Hosted remote = new Hosted("blog");
+        Path balancerFile = balancerFile(
+                site, 0, own.adminPort, config -> define(config, own).put("listen-port", listen[0]));
+        Path backendFile = backendFile(site, remote, "auto", application -> application.put("listen-port", listen[0]));
+        start(own.port, "lb");
+        start(remote.port, "backend");
+        Scrimp balancer = launch("lb", balancerFile).start();
+        Waiting.routed(listen[0], own.host(), "lb");
+        Scrimp backend = launch("backend", backendFile).start();
+        Waiting.routed(listen[0], own.host(), "backend");
+        Hosted drained = role.equals("lb") ? own : remote;
+        Admin admin = new Admin(drained.adminPort);
+        post(drained.adminPort, "/api/v1/drain" + (role.equals("lb") ? "?app=blog" : ""));
+        Waiting.until("it is drained", () -> admin.get("/api/v1/drain").body().contains("\"unanswered\":[]"));
+        stop(drained.port);
+        AtomicInteger leaked = new AtomicInteger();
+        rig.closing(TestEndpoint.at(loopback(drained.port), (request, in, out) -> {
+            leaked.addAndGet(request.target().equals("/load") ? 1 : 0);
+            TestEndpoint.reply(out, role);
+        }));
+        Load load = rig.closing(new Load(listen[0], own.host(), "/load", REQUESTS_PER_SECOND, false));
+
+        if (role.equals("lb")) {
+            rig.scrimp("lb", "--replace", "-c", balancerFile.toString())
+                    .environment("STATE_DIRECTORY", balancerFile + ".state")
+                    .start();
+            balancer.awaitExit();
+        } else {
+            backend.term();
+            backend.awaitExit();
+            launch("backend", backendFile).start().awaitLog("offers [blog]");
+            Waiting.until(
+                    "it has joined",
+                    () -> admin.get("/api/v1/drain").body().contains("\"unanswered\":[]")
+                            && new Admin(own.adminPort).endpoints("blog").size() == 2);
+        }
+        long answered = load.answered();
+        Waiting.until("more requests are answered", () -> load.answered() > answered + 3 * REQUESTS_PER_SECOND);
+        load.close();
+
+        assertThat(admin.get("/api/v1/drain").body()).contains("\"draining\":[\"blog\"]");
+        assertThat(leaked).hasValue(0);
+        post(drained.adminPort, "/api/v1/undrain");
+        Waiting.routed(listen[0], own.host(), role);
     }
 
     private static Instant loggedAt(String line) {

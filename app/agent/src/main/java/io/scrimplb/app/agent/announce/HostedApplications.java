@@ -7,6 +7,7 @@ import io.scrimplb.app.agent.deploy.Deploys;
 import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.core.config.ScrimpConfig;
 import io.scrimplb.app.core.feature.Feature;
+import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.metrics.Metrics;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.core.process.state.SavedStates;
@@ -36,6 +37,7 @@ import java.util.stream.Stream;
  */
 public final class HostedApplications {
     private final Role role;
+    private final Optional<SavedStates> files;
     private final Announcer.Audience audience;
 
     private final LoadBalancerAddresses balancers = new LoadBalancerAddresses(Clock.systemUTC());
@@ -66,6 +68,7 @@ public final class HostedApplications {
         TunnelMode tunnel = config.tunnel(role);
         Optional<InetAddress> advertised = config.cluster().advertiseAddress();
         this.role = role;
+        this.files = files;
         this.audience = audience;
 
         Optional<DockerConfig> docker = loaded.onlyOrchestrator() ? Optional.empty() : DockerConfig.of(config, role);
@@ -165,7 +168,14 @@ public final class HostedApplications {
                 tunnels,
                 new OwnProblems(role, announcer, audience, addresses, local),
                 following,
-                Feature.onOpen(to -> to.addListener(changes)));
+                Feature.onOpen(this::open));
+    }
+
+    private void open(FeatureContext context) {
+        context.addListener(changes);
+        if (files.isPresent()) {
+            announcer.drains().reports().restoreDrains(files.get());
+        }
     }
 
     /**

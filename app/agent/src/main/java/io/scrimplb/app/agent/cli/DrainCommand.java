@@ -74,7 +74,9 @@ public record DrainCommand(CommandContext context) {
         BooleanSupplier streams = CommandSpecs.flag(
                 spec, "Like --wait, but also waits for WebSockets and other streams to close", "--wait-for-streams");
         BooleanSupplier undo = CommandSpecs.flag(
-                spec, "Puts the applications back into service. Restarting the backend has the same effect", "--undo");
+                spec,
+                "Puts the applications back into service. Until then, they stay drained even across restarts",
+                "--undo");
         BooleanSupplier dryRun = CommandSpecs.flag(
                 spec,
                 "With --backend: changes nothing, and shows which applications would have no endpoint left",

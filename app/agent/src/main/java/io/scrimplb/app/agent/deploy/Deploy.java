@@ -2,6 +2,7 @@ package io.scrimplb.app.agent.deploy;
 
 import io.scrimplb.membership.HoldMode;
 import java.time.Duration;
+import java.util.Set;
 
 /** A deploy in progress. Not thread-safe. */
 interface Deploy {
@@ -13,7 +14,12 @@ interface Deploy {
     /** Advances the deploy as far as currently possible. Not called after the deploy has ended. */
     void step(long nowNanos);
 
+    /** Returns the names of the applications to which {@link #mode} currently applies. */
+    default Set<String> applications() {
+        return Set.of(progress().application());
+    }
+
     HoldMode mode();
 
-    Overlay.Extras extras();
+    Overlay.Extras extras(String application);
 }

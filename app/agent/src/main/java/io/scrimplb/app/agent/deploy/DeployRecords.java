@@ -2,6 +2,7 @@ package io.scrimplb.app.agent.deploy;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.config.ApplicationDefinition;
+import io.scrimplb.app.core.config.ApplicationTarget;
 import io.scrimplb.app.core.process.state.SavedState;
 import io.scrimplb.seed.io.JsonBinding;
 import io.scrimplb.seed.io.JsonTrees;
@@ -47,6 +48,29 @@ final class DeployRecords {
         return Optional.ofNullable(records.get(defined.get(0).name()))
                 .flatMap(record -> record.following(defined))
                 .orElseGet(() -> DeployRecord.of(defined));
+    }
+
+    /**
+     * Finds the applications that are currently served from the same port, socket, directory or container as one of the
+     * given endpoints.
+     *
+     * @return a matching endpoint of each application, sorted by application name
+     */
+    Map<String, ApplicationDefinition> usersOf(
+            List<ApplicationDefinition> endpoints, Map<String, List<ApplicationDefinition>> definitions) {
+        List<String> targets =
+                endpoints.stream().map(DeployRecords::normalizedTarget).toList();
+        Map<String, ApplicationDefinition> users = new TreeMap<>();
+        definitions.values().stream()
+                .flatMap(defined -> of(defined).endpoints(defined).stream())
+                .filter(endpoint ->
+                        endpoint.application().protocol().usesTcp() && targets.contains(normalizedTarget(endpoint)))
+                .forEach(endpoint -> users.putIfAbsent(endpoint.name(), endpoint));
+        return users;
+    }
+
+    private static String normalizedTarget(ApplicationDefinition endpoint) {
+        return ApplicationTarget.of(endpoint).replaceFirst("^(localhost|127\\.0\\.0\\.1|\\[::1]):", "");
     }
 
     /**

@@ -154,16 +154,23 @@ public final class Deploys implements Feature, MembershipEvents {
             Deploy deploy = request.target().isEmpty()
                     ? new RestartDeploy(host, sleepers, records, defined, request, now)
                     : switchTo(defined, request, now);
+            for (String affected : deploy.applications()) {
+                checkNotDeploying(affected);
+            }
             deploy.progress().renew(now);
             return run(deploy).status();
         });
     }
 
-    private List<ApplicationDefinition> definitionForDeploy(String application) throws DeployRefused {
-        List<ApplicationDefinition> defined = host.defined().get(application);
-        if (running().anyMatch(deploy -> deploy.progress().application().equals(application))) {
+    private void checkNotDeploying(String application) throws DeployRefused {
+        if (running().anyMatch(deploy -> deploy.applications().contains(application))) {
             throw DeployRefused.because("another deploy of " + application + " is running; wait until it has finished");
         }
+    }
+
+    private List<ApplicationDefinition> definitionForDeploy(String application) throws DeployRefused {
+        checkNotDeploying(application);
+        List<ApplicationDefinition> defined = host.defined().get(application);
         if (defined == null) {
             throw DeployRefused.unknown("this machine has no application with that name");
         }
@@ -366,7 +373,7 @@ public final class Deploys implements Feature, MembershipEvents {
             sleepers.step(
                     running()
                             .filter(deploy -> deploy instanceof RestartDeploy restart && restart.needsItAlone())
-                            .map(deploy -> deploy.progress().application())
+                            .flatMap(deploy -> deploy.applications().stream())
                             .collect(Collectors.toSet()),
                     now);
         } finally {
@@ -392,7 +399,7 @@ public final class Deploys implements Feature, MembershipEvents {
      */
     private void followDecision(String name, DeployRecord record, long now) {
         Deploy last = deploys.get(name);
-        if (last != null && (!last.progress().hasEnded() || !last.progress().hasTaken(IDLE_PAUSE, now))) {
+        if (deploying.contains(name) || (last != null && !last.progress().hasTaken(IDLE_PAUSE, now))) {
             return;
         }
         FleetUsage usage = host.usage(name);
@@ -427,8 +434,10 @@ public final class Deploys implements Feature, MembershipEvents {
         canaries().keySet().forEach(name -> modes.put(name, HoldMode.CANARY));
         modes.putAll(sleepers.modes(now));
         running().forEach(deploy -> {
-            modes.put(deploy.progress().application(), deploy.mode());
-            extras.put(deploy.progress().application(), deploy.extras());
+            for (String name : deploy.applications()) {
+                modes.put(name, deploy.mode());
+                extras.put(name, deploy.extras(name));
+            }
         });
         active = !modes.isEmpty()
                 || !records.all().isEmpty()

@@ -9,7 +9,9 @@ import io.scrimplb.membership.HoldMode;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * A deploy in which the load balancers queue an application's requests while a command restarts the application. Each
@@ -36,7 +38,10 @@ final class RestartDeploy implements Deploy {
     private final DeployProgress progress;
     private final HealthWait health;
     private final String name;
-    private final ApplicationDefinition template;
+
+    /** An endpoint of each application that the restart interrupts, by application name. */
+    private final Map<String, ApplicationDefinition> affected;
+
     private Phase phase = Phase.DRAINING;
     private Duration healthLimit = Duration.ZERO;
     private boolean interrupted;
@@ -52,16 +57,23 @@ final class RestartDeploy implements Deploy {
         this.sleepers = sleepers;
         this.records = records;
         this.request = request;
-        this.template = records.of(defined).endpoints(defined).get(0);
-        this.name = template.name();
+        List<ApplicationDefinition> endpoints = records.of(defined).endpoints(defined);
+        this.name = endpoints.get(0).name();
+        this.affected = records.usersOf(endpoints, host.defined());
+        affected.put(name, endpoints.get(0));
         this.progress = new DeployProgress(name, nowNanos);
         this.health = new HealthWait(host, true);
-        progress.say("holding new requests to " + name);
+        progress.say("holding new requests to " + String.join(", ", affected.keySet()));
     }
 
     @Override
     public DeployProgress progress() {
         return progress;
+    }
+
+    @Override
+    public Set<String> applications() {
+        return phase == Phase.RELEASING ? Set.of(name) : affected.keySet();
     }
 
     @Override
@@ -74,8 +86,8 @@ final class RestartDeploy implements Deploy {
      * container before it creates the new one.
      */
     @Override
-    public Overlay.Extras extras() {
-        return new Overlay.Extras(List.of(), List.of(), Optional.of(template));
+    public Overlay.Extras extras(String application) {
+        return new Overlay.Extras(List.of(), List.of(), Optional.ofNullable(affected.get(application)));
     }
 
     /**
@@ -124,7 +136,9 @@ final class RestartDeploy implements Deploy {
 
     private void drain(long nowNanos) {
         FleetUsage usage = host.usage(name);
-        int requests = usage.requests(any -> true);
+        List<FleetUsage> all = affected.keySet().stream().map(host::usage).toList();
+        int requests =
+                all.stream().mapToInt(report -> report.requests(any -> true)).sum();
         if (!usage.isComplete()) {
             progress.waitsFor("the load balancers");
             if (progress.hasTaken(ANSWER, nowNanos) && progress.hasTaken(request.drainTimeout(), nowNanos)) {
@@ -141,7 +155,8 @@ final class RestartDeploy implements Deploy {
                 progress.warn(DeployProgress.requests(requests) + " still in flight after "
                         + request.drainTimeout().toSeconds() + " s; the restart may interrupt unfinished requests");
             }
-            int streams = usage.streams(any -> true);
+            int streams =
+                    all.stream().mapToInt(report -> report.streams(any -> true)).sum();
             if (streams > 0) {
                 progress.say(DeployProgress.streams(streams) + " open, which the restart will close");
             }

@@ -228,10 +228,12 @@ final class Sleeper {
     }
 
     private void awaitOperation(long nowNanos) {
-        Optional<String> failure = failure(operation);
+        // Another thread completes the operation, so all branches must use the same observation.
+        boolean done = operation.isDone();
+        Optional<String> failure = done ? failure(operation) : Optional.empty();
         if (state == State.STARTING && failure.isPresent()) {
             failToStart(failure.get(), nowNanos);
-        } else if (state == State.STARTING && operation.isDone()) {
+        } else if (state == State.STARTING && done) {
             enter(State.WARMING, nowNanos);
         } else if (state == State.STARTING && isStartOverdue(nowNanos)) {
             failToStart("it took more than " + START_LIMIT.toSeconds() + " s to start", nowNanos);
@@ -240,7 +242,7 @@ final class Sleeper {
             retryNanos = nowNanos + RETRY.after(++failures).toNanos();
             startedNanos = null;
             enter(State.WARMING, nowNanos);
-        } else if (operation.isDone()) {
+        } else if (done) {
             log.info("{} sleeps", names());
             stopFailure = Optional.empty();
             failures = 0;

@@ -114,7 +114,7 @@ final class SwitchDeploy implements Deploy {
     }
 
     @Override
-    public Overlay.Extras extras() {
+    public Overlay.Extras extras(String application) {
         // Give the new endpoints weight 0, so that load balancers can test them without sending traffic. Keep the old
         // version name to avoid starting a rollout.
         List<ApplicationDefinition> standby = fresh.stream()
@@ -264,6 +264,8 @@ final class SwitchDeploy implements Deploy {
         if (streams > 0) {
             progress.say(DeployProgress.streams(streams) + " to " + old + " still open, until you stop it");
         }
+        Set<String> others = records.usersOf(leaving, host.defined()).keySet();
+        String advice = others.isEmpty() ? "you may stop " + old : old + " still serves " + String.join(", ", others);
         String target = Release.label(coming)
                 + wanted.versionOrNone()
                         .map(version -> " (version " + version + ")")
@@ -275,9 +277,7 @@ final class SwitchDeploy implements Deploy {
                                 + "; keep both versions running until you run scrimp promote " + name
                                 + " or scrimp rollback " + name
                         : name + " is at " + target
-                                + (leaving.isEmpty()
-                                        ? ", as before; there is nothing to stop"
-                                        : " now; you may stop " + old));
+                                + (leaving.isEmpty() ? ", as before; there is nothing to stop" : " now; " + advice));
     }
 
     /**

@@ -7,6 +7,7 @@ import io.scrimplb.app.agent.deploy.DeployStatus.State;
 import io.scrimplb.app.agent.deploy.Deploys.Signal;
 import io.scrimplb.app.core.config.ApplicationDefaults;
 import io.scrimplb.app.core.config.ApplicationDefinition;
+import io.scrimplb.app.core.config.ApplicationTarget;
 import io.scrimplb.app.core.process.ManualWorker;
 import io.scrimplb.app.core.process.state.SavedStates;
 import io.scrimplb.app.core.process.state.StateDirectory;
@@ -65,6 +66,43 @@ class DeploysTest {
         host.healthy.add(3000);
         assertThat(follow(MOMENT).state()).isEqualTo(State.DONE);
         assertThat(host.modes).isEmpty();
+    }
+
+    @Test
+    void aRestartAlsoHoldsTheOtherApplicationsOnThePort() {
+        ApplicationDefinition admin = SimulatedHost.application("admin", 3000, Optional.empty());
+        host.define(
+                BLOG,
+                ApplicationTarget.move(admin, "localhost:3000"),
+                SimulatedHost.application("shop", 4000, Optional.empty()));
+        begin(restart());
+
+        assertThat(host.modes).isEqualTo(Map.of("blog", HoldMode.PAUSE, "admin", HoldMode.PAUSE));
+        assertThatThrownBy(() -> host.result(host.deploys.begin("admin", restart())))
+                .hasMessageContaining("another deploy of admin is running");
+        follow(MOMENT);
+        signal(Signal.SUCCEEDED);
+        assertThat(follow(MOMENT).state()).isEqualTo(State.DONE);
+        assertThat(host.modes).isEmpty();
+    }
+
+    @Test
+    void aRestartKeepsTheRoutesOfAllApplicationsOnTheSocket() {
+        ApplicationDefinition admin = SimulatedHost.application("admin", 4000, Optional.empty());
+        host.define(ApplicationTarget.move(BLOG, "unix:/run/blog"), ApplicationTarget.move(admin, "unix:/run/blog"));
+        begin(restart());
+
+        host.define();
+
+        assertThat(host.announced()).extracting(Application::name).containsExactlyInAnyOrder("blog", "admin");
+    }
+
+    @Test
+    void aSwitchDoesNotAdviseStoppingAPortThatAnotherApplicationUses() {
+        host.define(BLOG, SimulatedHost.application("admin", 3000, Optional.empty()));
+        host.healthy.add(3001);
+
+        assertThat(deploy(to(3001)).lines()).last().asString().endsWith("port 3000 still serves admin");
     }
 
     @Test

@@ -29,6 +29,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -62,6 +63,7 @@ final class SimulatedHost implements ApplicationHost, Service {
 
     final Deploys deploys;
     final FeatureContext context = new FeatureContext();
+    Supplier<CompletableFuture<?>> operations = CompletableFuture::new;
     boolean running = true;
     Optional<String> refusal = Optional.empty();
     Map<String, HoldMode> modes = Map.of();
@@ -223,7 +225,7 @@ final class SimulatedHost implements ApplicationHost, Service {
         if (refusal.isPresent()) {
             return CompletableFuture.failedFuture(new IOException(refusal.get()));
         }
-        CompletableFuture<?> done = new CompletableFuture<>();
+        CompletableFuture<?> done = operations.get();
         worker.after(Duration.ofMillis(500), () -> {
             running = runsAfterwards;
             done.complete(null);

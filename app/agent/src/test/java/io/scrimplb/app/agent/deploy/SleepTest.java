@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 /** Applications fall asleep and wake up, in simulated time. */
@@ -59,6 +60,23 @@ class SleepTest {
 
         assertAsleep();
         assertThat(host.announced().get(0).options().content()).isEqualTo(files.content());
+    }
+
+    @Test
+    void aStartThatFinishesDuringAStepIsNotMistakenForAStop() {
+        fallAsleep();
+        host.operations = () -> new CompletableFuture<String>() {
+            @Override
+            public boolean isDone() {
+                return !complete("finished just after the first check");
+            }
+        };
+        host.first.waiting = 1;
+
+        host.pass(MOMENT);
+
+        assertAwake();
+        assertThat(host.commands).containsExactly("stop", "start");
     }
 
     @Test

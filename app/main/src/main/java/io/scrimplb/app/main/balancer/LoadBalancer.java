@@ -178,6 +178,7 @@ public final class LoadBalancer implements RunningRole {
     public boolean drain() {
         features.leave();
         if (features.isReleased()) {
+            proxy.markReplaced();
             core.extensions().forEach(BalancerExtension::replaced);
         }
         // Stop holding requests for applications that are being deployed or woken up. We have left the cluster, so we

@@ -1,5 +1,7 @@
 package io.scrimplb.app.routing.condition;
 
+import io.scrimplb.app.core.process.state.SavedState;
+import io.scrimplb.app.core.process.state.SavedStates;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.membership.Application;
@@ -7,8 +9,12 @@ import io.scrimplb.membership.BackendCondition;
 import io.scrimplb.membership.DrainRequest;
 import io.scrimplb.membership.HoldMode;
 import io.scrimplb.membership.HostLoad;
+import io.scrimplb.seed.io.IoErrorText;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.time.Instant;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Optional;
@@ -28,7 +34,11 @@ import org.slf4j.LoggerFactory;
 public final class ConditionReports {
     private static final Logger LOG = LoggerFactory.getLogger(ConditionReports.class);
 
+    /** The file lists one drained application per line. This line stands for all applications. */
+    private static final String ALL = "*";
+
     private final Consumer<BackendCondition> receiver;
+    private Optional<SavedState> file = Optional.empty();
     private Set<String> announced = Set.of();
 
     /**
@@ -56,17 +66,43 @@ public final class ConditionReports {
         this.receiver = receiver;
     }
 
+    /** Restores the drains of an earlier run, and saves all later changes. Blocks on file I/O. */
+    public synchronized void restoreDrains(SavedStates files) {
+        String name = "drained";
+        file = Optional.of(files.file(name, "a restart reverts the latest 'scrimp drain'"));
+        if (Files.exists(files.path(name))) {
+            try {
+                // If another backend holds the lock, the file describes that backend's applications.
+                files.hold();
+                file.get().read(text -> text.lines().toList()).ifPresent(drained::addAll);
+                allDrained = drained.remove(ALL);
+            } catch (IOException e) {
+                LOG.info("{} is ignored: {}", files.path(name), IoErrorText.text(e));
+            }
+        }
+    }
+
+    private void saveDrains() {
+        String text = allDrained ? ALL : String.join("\n", drained);
+        var unused = file.map(saved -> saved.save(() -> text));
+    }
+
     /**
      * Sets the endpoints that this backend currently announces. Discards the health and drain state of endpoints and
-     * applications that are no longer announced.
+     * applications that are no longer announced. A restored drain is kept until its application appears, because a
+     * container may start later than this process.
      *
      * @param identities the {@link Application#identity()} of each endpoint, such as {@code blog/8081}
      */
     public synchronized void announced(Collection<String> identities) {
+        Set<String> removed = new HashSet<>(known);
         announced = identities.stream().map(Application::nameIn).collect(Collectors.toUnmodifiableSet());
         known = Stream.concat(identities.stream(), announced.stream()).collect(Collectors.toSet());
         notReady.retainAll(known);
-        drained.retainAll(known);
+        removed.removeAll(known);
+        if (drained.removeAll(removed)) {
+            saveDrains();
+        }
         send();
     }
 
@@ -134,6 +170,7 @@ public final class ConditionReports {
     public synchronized void drain(Optional<String> application) {
         Set<String> before = draining();
         application.ifPresentOrElse(drained::add, () -> allDrained = true);
+        saveDrains();
         send();
         logDrain(before);
     }
@@ -150,6 +187,7 @@ public final class ConditionReports {
             drained.remove(application.get());
         }
         allDrained = false;
+        saveDrains();
         send();
         logDrain(before);
     }
@@ -170,7 +208,7 @@ public final class ConditionReports {
 
     /** Returns a reminder that applications are out of service, or empty if all are in service. */
     public synchronized Optional<Problem> problem() {
-        return draining().isEmpty()
+        return Collections.disjoint(draining(), known)
                 ? Optional.empty()
                 : Optional.of(RoutingProblem.APPLICATIONS_DRAINED.of(names()).withSince(drainedSince));
     }
