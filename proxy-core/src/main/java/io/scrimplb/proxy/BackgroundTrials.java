@@ -230,9 +230,23 @@ final class BackgroundTrials implements VersionProbes {
                 .filter(other -> other.state() != endpoint.state() && other.fit())
                 .map(other -> sample(other.state()))
                 .toList();
-        if (OutlierDetector.isOutlier(sample(endpoint.state()), others, loop.now())) {
-            eject(upstream, endpoint, EjectionReason.ERRORS);
+        if (!OutlierDetector.isOutlier(sample(endpoint.state()), others, loop.now())) {
+            return;
         }
+        if (endpoint.state().health().errors().isWidespread()) {
+            eject(upstream, endpoint, EjectionReason.ERRORS);
+            return;
+        }
+        // A few clients may have provoked the errors, so confirm them with a request of our own. It asks for the home
+        // page, because a health check path often keeps working when the real pages fail.
+        request(upstream, endpoint, HOME_PAGE, NO_SERVER_ERROR, answerTimeout(), result -> {
+            if (result.kind() == CheckResult.Kind.FAILED && !endpoint.state().retired()) {
+                eject(
+                        context.snapshot().upstreams().getOrDefault(upstream.name(), upstream),
+                        endpoint,
+                        EjectionReason.ERRORS);
+            }
+        });
     }
 
     private static OutlierDetector.Sample sample(EndpointState state) {

@@ -18,6 +18,9 @@ public final class ErrorWindow {
      */
     static final int LEAST = 5;
 
+    /** The number of counted errors that takes at least ten clients. */
+    private static final int WIDESPREAD = 20;
+
     private static final int IPV6_NETWORK_BYTES = 8;
     private static final long LOW_BITS = 0x5555_5555_5555_5555L;
 
@@ -71,6 +74,11 @@ public final class ErrorWindow {
         }
         // Fibonacci hashing puts adjacent addresses in different groups.
         return hash * 0x9E37_79B9 >>> 27;
+    }
+
+    /** Returns whether so many clients saw errors in the latest window that the errors were hardly provoked. */
+    public boolean isWidespread() {
+        return counted() >= WIDESPREAD;
     }
 
     private boolean isCurrent(long nowNanos) {

@@ -525,6 +525,10 @@ public final class Attempt {
         // Let the request wait if the tunnel is down or the endpoint was removed. The tunnel may reconnect, and a newer
         // snapshot may contain a replacement endpoint.
         endpointExpected |= TunnelException.isMissing(cause) || endpoint.state().retired();
+        if (TunnelException.isMissing(cause) && endpoint.state().health().has(EndpointFact.LEAVING)) {
+            // The backend announced its shutdown, so it is probably restarting. Wait as long as for a deploy.
+            wait.held();
+        }
         boolean tls = cause instanceof EndpointTlsException;
         boolean busy = cause instanceof ConnectTimeoutException
                 && endpoint.state().health().ejection().isBusy(loop.now())

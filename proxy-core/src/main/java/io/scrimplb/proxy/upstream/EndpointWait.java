@@ -41,7 +41,7 @@ final class EndpointWait {
         client = address;
     }
 
-    /** Extends the request's queue timeout, because its endpoint is paused or asleep. */
+    /** Extends the request's queue timeout, because its endpoint is paused, asleep or behind a restarting tunnel. */
     void held() {
         held = true;
     }

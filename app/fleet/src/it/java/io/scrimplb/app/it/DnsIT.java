@@ -165,6 +165,28 @@ class DnsIT {
     }
 
     @Test
+    void anotherProgramThatSharesThePortIsAProblemUntilItExits() throws Exception {
+        int port = Ports.listen();
+        LoadBalancer balancer =
+                start("shared", "\"dns\": {\"zone\": \"a.test\", \"address\": \"127.0.0.1:" + port + "\"}");
+        String script = """
+                from socket import *
+                server = socket(AF_INET, SOCK_DGRAM)
+                server.setsockopt(SOL_SOCKET, SO_REUSEPORT, 1)
+                server.bind(("127.0.0.1", %d))
+                input()
+                """.formatted(port);
+        Process other = new ProcessBuilder("python3", "-c", script).start();
+        try {
+            awaitProblem(balancer, "(process " + other.pid() + ")");
+        } finally {
+            other.destroy();
+        }
+        Waiting.until(
+                "the problem ends", () -> !admin(balancer).status().toString().contains("also listens on"));
+    }
+
+    @Test
     void aMissingHookEndsTheStart() {
         assertThatThrownBy(() -> start("late", "\"virtual-ip\": {\"address\": \"192.0.2.100\", \"hook\": \"/none\"}"))
                 .isInstanceOf(StartException.class)

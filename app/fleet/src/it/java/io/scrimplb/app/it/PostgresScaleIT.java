@@ -115,6 +115,21 @@ class PostgresScaleIT {
                 "scrimp_owner", "INSERT INTO scrimp.documents VALUES ('static-backends', 'more', '" + content + "')");
         balancer.process().awaitLog("901 static backends " + room);
         Waiting.routed(listen, "app900.test", "0");
+
+        // Other changes still apply, also after a restart.
+        String rename = "UPDATE scrimp.documents SET content = (SELECT content FROM scrimp.documents"
+                + " WHERE name = 'app900') || '{\"domains\": [\"%s\"]}' WHERE name = '%s'";
+        database.psql("scrimp_owner", rename.formatted("more.test", "more"));
+        database.psql("scrimp_owner", rename.formatted("renamed.test", "app899"));
+        Waiting.routed(listen, "renamed.test", "0");
+        balancer.process().term();
+        balancer.process().awaitExit();
+        balancer.start("-Xmx32m");
+        Waiting.routed(listen, "renamed.test", "0");
+        assertThat(HttpClientConnection.get(listen, "more.test", "/").status()).isEqualTo(404);
+
+        balancer.send("DELETE", "static-backends/app898?confirm=true", "");
+        Waiting.routed(listen, "more.test", "0");
     }
 
     private static Duration processorTime(Scrimp process) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.testing.Part;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -140,6 +141,48 @@ class InvitationIT {
         stop("lb2 lb");
         start("lb2", "lb").awaitLog("was revoked");
         assertThat(isServed("lb1", "web", PATIENCE)).isTrue();
+    }
+
+    @Test
+    void aLoadBalancerLeavesItsSharedConfigurationBehindOnlyWhenItJoinsAnotherCluster() throws Exception {
+        fabric.server("lb2", 2);
+        start("lb1", "lb").awaitLog("load balancer ready");
+        start("lb2", "lb").awaitLog("load balancer ready");
+        saveDocument("lb1", "present");
+        saveDocument("lb2", "former");
+
+        for (String name : List.of("moved", "invited-again")) {
+            stop("lb2 lb");
+            start("lb2", "lb", "--join", invite("lb1", name, "--role", "lb")).awaitLog("load balancer ready");
+            Path documents = directory.resolve("lb2/shared-configuration");
+            Waiting.until("it has caught up", () -> Files.exists(documents.resolve("applications.present.json")));
+
+            assertThat(documents.resolve("applications.former.json")).doesNotExist();
+            try (Stream<Path> files = Files.list(directory.resolve("lb2"))) {
+                assertThat(files.filter(file -> file.toString().contains("shared-configuration.before-")))
+                        .singleElement()
+                        .matches(kept -> Files.exists(kept.resolve("applications.former.json")));
+            }
+        }
+    }
+
+    private void saveDocument(String host, String application) throws Exception {
+        String socket = directory.resolve(host).resolve("admin-lb/socket").toString();
+        String url = "localhost/api/v1/config/applications/" + application;
+        fabric.output(host, "curl", "-fsS", "--unix-socket", socket, "-X", "PUT", "--json", "{}", url);
+    }
+
+    @Test
+    void aBackendOnTheMachineOfOneLoadBalancerIsServedByTheOtherWithAPlainInvitation() throws Exception {
+        fabric.server("lb2", 2);
+        rig.applications(HomeServer.class, fabric, "lb1", "127.0.0.1", "8081");
+        start("lb1", "lb").awaitLog("load balancer ready");
+        start("lb2", "lb", "--join", invite("lb1", "lb2", "--role", "lb")).awaitLog("load balancer ready");
+
+        backend("lb1", "--join", invite("lb1", "beside"));
+
+        served("lb1", "lb1");
+        served("lb2", "lb1");
     }
 
     @Test

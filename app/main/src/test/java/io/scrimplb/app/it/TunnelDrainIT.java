@@ -2,6 +2,7 @@ package io.scrimplb.app.it;
 
 import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.scrimplb.app.main.backend.Backend;
 import io.scrimplb.membership.Role;
@@ -10,6 +11,7 @@ import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -30,6 +32,28 @@ class TunnelDrainIT {
     Path directory;
 
     @Test
+    void aRequestOutlastsItsQueueTimeoutWhileTheBackendRestarts() throws Exception {
+        Site site = new Site(rig, directory);
+        site.balancer(config -> config.put("cluster-secret", SECRET)
+                .putObject("load-balancer-config")
+                .put("queue-timeout", "1s"));
+        int port = Ports.listen();
+        Path file = backendFile(site, rig.closing(TestEndpoint.named("shop")), port);
+        Backend first = rig.closing(Backend.start(Site.load(file, Role.BACKEND)));
+        Waiting.routed(port, "shop.test", "shop");
+        first.drain();
+        first.close();
+
+        FutureTask<HttpClientConnection.Reply> reply =
+                new FutureTask<>(() -> HttpClientConnection.get(port, "shop.test", "/"));
+        new Thread(reply, "client").start();
+        assertThatThrownBy(() -> reply.get(REQUEST_SECONDS, TimeUnit.SECONDS)).isInstanceOf(TimeoutException.class);
+        rig.closing(Backend.start(Site.load(file, Role.BACKEND)));
+
+        assertThat(reply.get().status()).isEqualTo(200);
+    }
+
+    @Test
     void aLongRequestIsFinished() throws Exception {
         Site site = new Site(rig, directory);
         Site.Balancer balancer = site.balancer(config -> config.put("cluster-secret", SECRET)
@@ -46,15 +70,7 @@ class TunnelDrainIT {
                     .join();
             TestEndpoint.reply(out, "done");
         }));
-        Path file = site.backendFile(config -> config.put("cluster-secret", SECRET)
-                .putObject("backend-config")
-                .put("tunnel", "on")
-                .putArray("applications")
-                .addObject()
-                .put("name", "shop")
-                .put("application-port", slow.port())
-                .put("domains", "shop.test")
-                .put("listen-port", port));
+        Path file = backendFile(site, slow, port);
         Backend backend = rig.closing(Backend.start(Site.load(file, Role.BACKEND)));
         Waiting.until("it is served", () -> !balancer.admin().endpoints("shop").isEmpty());
         FutureTask<HttpClientConnection.Reply> reply =
@@ -67,5 +83,17 @@ class TunnelDrainIT {
         drained.complete(true);
 
         assertThat(reply.get().body()).isEqualTo("done");
+    }
+
+    private static Path backendFile(Site site, TestEndpoint application, int port) throws Exception {
+        return site.backendFile(config -> config.put("cluster-secret", SECRET)
+                .putObject("backend-config")
+                .put("tunnel", "on")
+                .putArray("applications")
+                .addObject()
+                .put("name", "shop")
+                .put("application-port", application.port())
+                .put("domains", "shop.test")
+                .put("listen-port", port));
     }
 }

@@ -25,7 +25,10 @@ import io.scrimplb.seed.io.IoErrorText;
 import io.scrimplb.seed.io.JsonTrees;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -247,6 +250,9 @@ public final class ClusterBootstrap {
                     role == Role.BACKEND ? Optional.empty() : Optional.of(key),
                     addresses,
                     Optional.empty());
+            if (role == Role.LOAD_BALANCER && !lastRanWithAnyOf(answer.secrets(), directory)) {
+                setAsideSharedConfiguration(config.loadBalancer().tls().statePath());
+            }
             saved.write(directory);
             log.info("the invitation was accepted; this machine's credential is stored in {}", directory.path());
             return saved;
@@ -260,6 +266,29 @@ public final class ClusterBootstrap {
                     StartException.Kind.FAILED,
                     "this machine cannot join, because the load balancer's response to the invitation"
                             + " cannot be read; upgrade the older of the two machines");
+        }
+    }
+
+    /** Returns whether this load balancer last ran in the cluster that has these past and current secrets. */
+    private static boolean lastRanWithAnyOf(List<ClusterSecret> secrets, StateDirectory directory)
+            throws StartException {
+        return SavedCredential.readAll(directory).stream()
+                .limit(1)
+                .anyMatch(last -> secrets.stream()
+                        .anyMatch(secret -> last.secrets().contains(secret)
+                                || last.origin().equals(SavedCredential.originOf(secret))));
+    }
+
+    /** Keeps the documents of a former cluster from being merged into the cluster that this load balancer joins. */
+    private static void setAsideSharedConfiguration(Path state) throws IOException {
+        StateDirectory documents = new StateDirectory(state).below(StateDirectory.SHARED_CONFIGURATION);
+        if (!documents.names(".json").isEmpty()) {
+            Path kept = Path.of(documents.path() + ".before-" + Instant.now().getEpochSecond());
+            Files.move(documents.path(), kept);
+            log.warn(
+                    "this load balancer has joined another cluster, so its former shared configuration, including any"
+                            + " access rules in it, no longer applies; the files were moved to {}",
+                    kept);
         }
     }
 

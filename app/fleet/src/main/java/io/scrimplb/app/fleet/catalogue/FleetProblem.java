@@ -29,6 +29,11 @@ public enum FleetProblem implements ProblemCode {
             "{machine} knows no load balancer for a region",
             "No load balancer is ready in the region {region}, so DNS sends its clients to other load balancers.",
             "Start a load balancer whose dns.region has this name, or remove the region from dns.client-networks.")),
+    DNS_PORT_SHARED(warning(
+            "dns",
+            "{machine} shares its DNS port with another program",
+            "The program {program} also listens on the DNS port, and receives some of the queries.",
+            "Stop that program, or set dns.address to an address that it does not use.")),
     DNS_PORT_NOT_BOUND(warning(
             "dns",
             "{machine} cannot answer DNS queries",

@@ -18,6 +18,8 @@ import io.netty.channel.socket.nio.NioChannelOption;
 import io.netty.channel.socket.nio.NioDatagramChannel;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.util.concurrent.DefaultThreadFactory;
+import io.scrimplb.app.core.process.PortOwner;
+import io.scrimplb.app.core.process.SocketTable;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.proxy.transport.FailFastLoops;
 import io.scrimplb.seed.address.HostAddresses;
@@ -30,6 +32,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -123,6 +126,15 @@ final class DnsServer implements AutoCloseable {
         if (address.getAddress().isAnyLocalAddress()) {
             followAddresses();
         }
+    }
+
+    /**
+     * Describes another program that receives some of the queries. SO_REUSEPORT lets any program of the same user bind
+     * the port without an error.
+     */
+    synchronized Optional<String> otherListener() {
+        List<SocketTable.Entry> sockets = SocketTable.listeners(address, true);
+        return sockets.size() > udp.size() ? PortOwner.otherProgram(sockets) : Optional.empty();
     }
 
     private void followAddresses() {

@@ -46,6 +46,7 @@ public final class DnsService implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(DnsService.class);
 
     private static final Duration TICK = Duration.ofMillis(250);
+    private static final Duration SHARED_PORT_INTERVAL = Duration.ofSeconds(10);
     private static final int TICKS_PER_HEARTBEAT = 4;
     /**
      * How long it takes all name servers to learn of a shutdown. A stopping load balancer keeps serving for this time
@@ -75,6 +76,7 @@ public final class DnsService implements AutoCloseable {
     private final ChallengeRecords challenges = new ChallengeRecords(System::nanoTime);
     private final Problems badAnswers = new Problems();
     private final Problems notBound = new Problems();
+    private final Problems sharedPort = new Problems();
     private final Worker worker = Worker.named("dns-control");
 
     /** A separate worker for record updates, so that a slow provider does not delay heartbeats. */
@@ -181,9 +183,17 @@ public final class DnsService implements AutoCloseable {
         worker.every(Duration.ZERO, TICK, this::tick);
         worker.every(Duration.ZERO, TICK.multipliedBy(TICKS_PER_HEARTBEAT), this::measureLoad);
         worker.every(Duration.ZERO, TICK.multipliedBy(TICKS_PER_HEARTBEAT), this::addressesChanged);
+        worker.every(SHARED_PORT_INTERVAL, this::checkForSharedPort);
         RecordUpdater records = updater;
         if (records != null) {
             updateWorker.every(TICK, () -> records.reconcile(toWrite, System.nanoTime()));
+        }
+    }
+
+    private void checkForSharedPort() {
+        if (server != null) {
+            sharedPort.set(server.otherListener().map(FleetProblem.DNS_PORT_SHARED::of).stream()
+                    .toList());
         }
     }
 
@@ -366,6 +376,7 @@ public final class DnsService implements AutoCloseable {
     public List<Problem> problems() {
         List<Problem> problems = new ArrayList<>(badAnswers.get());
         problems.addAll(notBound.get());
+        problems.addAll(sharedPort.get());
         if (updater != null) {
             updater.problem().ifPresent(problems::add);
         }

@@ -161,6 +161,9 @@ final class DatabaseDocuments implements PeerExchange.Store {
         // After a restart, give rejected documents another chance by rereading everything. An upgraded Scrimp may now
         // accept them.
         boolean judgeAgain = lastRead == Long.MIN_VALUE && !known.refusals().isEmpty();
+        // Any change may have made room for the static backends that did not fit.
+        judgeAgain |= known.hasPostponed()
+                && !ChangeLog.position(open, Long.MAX_VALUE).equals(known.position());
         Mirror base = judgeAgain ? Mirror.EMPTY : known;
         Mirror read = failure.isPresent() ? log.readFirst(open, base) : log.read(open, base);
         if (known.isUnknownTo(read)) {
@@ -170,8 +173,12 @@ final class DatabaseDocuments implements PeerExchange.Store {
                     "it has none of the documents that this load balancer knows, so it seems to have lost its"
                             + " data; restore it, or to accept the loss, stop all load balancers and delete " + copy);
         }
+        // Without an earlier configuration, we cannot tell which static backends are new, so the read fails instead.
+        if (known.serial() > 0 && !read.equals(known)) {
+            read = read.withExcessPostponed(known);
+        }
         Optional<String> tooLarge = read.equals(known) ? Optional.empty() : read.tooLarge();
-        unfit = tooLarge.map(why -> Map.of(read.position(), why)).orElse(Map.of());
+        unfit = tooLarge.isPresent() ? Map.of(read.position(), tooLarge.get()) : Map.of();
         if (tooLarge.isPresent()) {
             throw new SQLException(tooLarge.get());
         }

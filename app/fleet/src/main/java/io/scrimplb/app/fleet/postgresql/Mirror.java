@@ -32,6 +32,9 @@ final class Mirror {
      */
     static final long MAX_CHARS = 16_000_000;
 
+    /** Begins the refusal of a valid static backend for which there is no room. */
+    private static final String POSTPONED = "new static backends have no effect, because ";
+
     static final Mirror EMPTY = new Mirror(Position.START, new Builder());
 
     /**
@@ -55,6 +58,10 @@ final class Mirror {
     record Entry(DocumentKey key, long serial, Optional<Revision> inForce, Optional<String> refusal) {
         boolean deleted() {
             return refusal.isEmpty() && inForce.flatMap(Revision::content).isEmpty();
+        }
+
+        private boolean isStaticBackend() {
+            return key.kind().equals(StaticBackendLimit.KIND) && chars() > 0;
         }
 
         private long digest() {
@@ -118,14 +125,37 @@ final class Mirror {
     Optional<String> tooLarge() {
         return entries.size() <= StaticBackendLimit.MAX
                 ? Optional.empty()
-                : StaticBackendLimit.refusal(entries.values().stream()
-                        .filter(entry -> entry.key().kind().equals(StaticBackendLimit.KIND) && entry.chars() > 0)
-                        .count());
+                : StaticBackendLimit.refusal(
+                        entries.values().stream().filter(Entry::isStaticBackend).count());
     }
 
-    /** Returns one message for each document whose latest change was rejected. */
+    /**
+     * If this snapshot is too large, returns a copy that refuses the static backends that {@code before} lacks. It
+     * refuses all of them, because a public route must not take effect without a protected route that was added with it.
+     */
+    Mirror withExcessPostponed(Mirror before) {
+        Optional<String> refusal = tooLarge().map(reason -> POSTPONED + reason);
+        if (refusal.isEmpty()) {
+            return this;
+        }
+        Builder next = next();
+        for (Entry entry : entries()) {
+            if (entry.isStaticBackend()
+                    && before.entry(entry.key()).filter(Entry::isStaticBackend).isEmpty()) {
+                next.put(new Entry(entry.key(), entry.serial(), Optional.empty(), refusal));
+            }
+        }
+        return next.build(position);
+    }
+
+    /** Returns whether any static backends are waiting for room. */
+    boolean hasPostponed() {
+        return built.refusals.values().stream().anyMatch(refusal -> refusal.startsWith(POSTPONED));
+    }
+
+    /** Returns the distinct messages of the documents whose latest change was rejected. */
     List<String> refusals() {
-        return List.copyOf(built.refusals.values());
+        return built.refusals.values().stream().distinct().toList();
     }
 
     /** Returns a builder initialized with the contents of this mirror. */

@@ -1,6 +1,7 @@
 package io.scrimplb.app.monitoring.doctor;
 
 import io.scrimplb.app.core.config.ApplicationDefaults;
+import io.scrimplb.app.core.process.PortOwner;
 import io.scrimplb.app.core.process.SocketTable;
 import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.model.problem.Problem;

@@ -6,6 +6,7 @@ import io.scrimplb.app.core.config.CertificateFiles;
 import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.core.config.ScrimpConfig;
 import io.scrimplb.app.core.config.TlsConfig;
+import io.scrimplb.app.core.process.PortOwner;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.monitoring.catalogue.DoctorFinding;
 import io.scrimplb.app.monitoring.doctor.Doctor.Check;
@@ -137,7 +138,9 @@ public final class OfflineChecks {
                     message.contains("denied") || message.contains("permitted")
                             ? DoctorFinding.PORT_PRIVILEGED.of(port, purpose, port.number())
                             : DoctorFinding.PORT_OCCUPIED.of(
-                                    port, purpose, PortOwner.of(port).orElse("another program")));
+                                    port,
+                                    purpose,
+                                    PortOwner.of(port.number(), port.udp()).orElse("another program")));
         }
     }
 }

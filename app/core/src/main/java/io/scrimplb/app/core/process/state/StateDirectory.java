@@ -35,6 +35,9 @@ public final class StateDirectory {
 
     /** The environment variable in which systemd names the directory. */
     public static final String VARIABLE = "STATE_DIRECTORY";
+    /** The subdirectory in which the embedded store keeps the shared configuration. */
+    public static final String SHARED_CONFIGURATION = "shared-configuration";
+
     /** Maximum size of a file that is read. Typical state files are a few kilobytes. */
     private static final long MAX_BYTES = 4L << 20;
 

@@ -102,7 +102,7 @@ public final class EmbeddedStore implements ConfigStore {
     }
 
     static StateDirectory directory(StateDirectory state) {
-        return state.below("shared-configuration").forThisProcessAlone();
+        return state.below(StateDirectory.SHARED_CONFIGURATION).forThisProcessAlone();
     }
 
     /**

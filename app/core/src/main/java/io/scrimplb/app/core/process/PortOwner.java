@@ -1,17 +1,16 @@
-package io.scrimplb.app.monitoring.doctor;
+package io.scrimplb.app.core.process;
 
-import io.scrimplb.app.core.process.SocketTable;
-import io.scrimplb.app.routing.registry.ListenPort;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 
 /** Finds the program that listens on a port. Reads Linux's {@code /proc} (proc(5)). Stateless. */
-final class PortOwner {
+public final class PortOwner {
     private static final Path PROC = Path.of("/proc");
 
     private PortOwner() {}
@@ -21,8 +20,20 @@ final class PortOwner {
      *
      * @return empty if no program is listening or this user is not allowed to see it
      */
-    static Optional<String> of(ListenPort port) {
-        Set<String> sockets = SocketTable.listeners(port.number(), port.udp()).stream()
+    public static Optional<String> of(int port, boolean udp) {
+        return find(SocketTable.listeners(port, udp), "");
+    }
+
+    /**
+     * Describes another program that holds one of the sockets. Processes with the same name as this one are skipped,
+     * because two of them share their ports during a handover.
+     */
+    public static Optional<String> otherProgram(List<SocketTable.Entry> listeners) {
+        return find(listeners, name(PROC.resolve("self")));
+    }
+
+    private static Optional<String> find(List<SocketTable.Entry> listeners, String skippedName) {
+        Set<String> sockets = listeners.stream()
                 .map(socket -> "socket:[" + socket.inode() + "]")
                 .collect(Collectors.toSet());
         if (sockets.isEmpty()) {
@@ -30,7 +41,7 @@ final class PortOwner {
         }
         try (DirectoryStream<Path> processes = Files.newDirectoryStream(PROC, "[0-9]*")) {
             for (Path process : processes) {
-                if (hasOne(process, sockets)) {
+                if (!name(process).equals(skippedName) && hasOne(process, sockets)) {
                     return Optional.of(name(process) + " (process " + process.getFileName() + ")");
                 }
             }
@@ -41,7 +52,7 @@ final class PortOwner {
     }
 
     /** Returns whether a socket belongs to this process. */
-    static boolean isOwn(SocketTable.Entry socket) {
+    public static boolean isOwn(SocketTable.Entry socket) {
         return hasOne(PROC.resolve("self"), Set.of("socket:[" + socket.inode() + "]"));
     }
 
