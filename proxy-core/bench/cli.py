@@ -111,7 +111,7 @@ def _parser() -> argparse.ArgumentParser:
     add("readme", "write the README's tables and chart from a results file", _readme).add_argument("file", type=Path)
     add("syscalls", "count system calls per request", _syscalls, _add_programs, _add_jvm, _add_scenarios)
 
-    lasting = add("endurance", "files, logins, a tunnel, HTTP/3, deploys and replacements for long", _endurance, _add_jars)
+    lasting = add("endurance", "a soak of a whole 512 MB machine, with Docker and PHP; needs root", _endurance, _add_jars)
     lasting.add_argument("--minutes", type=_positive, default=30, help="(default %(default)s)")
 
     logins = add("auth", "what passwords cost, and what wrong ones do to other applications", _auth, _add_jars, _add_jvm)

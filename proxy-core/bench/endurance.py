@@ -1,5 +1,5 @@
-"""A long run of one load balancer with 128m, in which files, compression, logins, a tunnel, HTTP/3, deploys and
-replacements meet. Clients check every byte and repeat nothing. Started as a program, this file is the application."""
+"""A soak of a 512 MB machine with containers, files, PHP, logins, a tunnel, HTTP/3, deploys and replacements.
+Clients check every byte and never retry. When it is started as a program, this file is the application."""
 
 import base64
 import gzip
@@ -8,8 +8,11 @@ import http.client
 import http.server
 import itertools
 import json
+import os
 import random
+import re
 import select
+import shutil
 import ssl
 import statistics
 import subprocess
@@ -19,17 +22,19 @@ import threading
 import time
 import uuid
 from collections import Counter
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from contextlib import ExitStack
 from pathlib import Path
 
 import certificate
+import cgroup
+import containers
 import machine
 import peers
 import tools
 from exchange import START_SECONDS, await_answer
-from failure import Failure
-from process import Process
+from failure import Failure, Missing
+from process import Process, enter_own_network
 from procfs import first_line
 from report import markdown
 from scenarios import HOST
@@ -39,13 +44,31 @@ _WEIGHTS = (1, 8, 8, 8, 4, 3, 1, 0.3)
 _TEXT = base64.b64encode(random.Random(1).randbytes(3 * max(_SIZES) // 4))
 _CREDENTIALS = "Basic " + base64.b64encode(b"anna:a password for the soak").decode()
 _PATIENCE_SECONDS = 60
-_EVENT_SECONDS = 15
-_ALLOWED_GROWTH_MB = 4
+_EVENT_SECONDS = 10
+_MACHINE_MB = 512
+_ALLOWED_GROWTH = {"anonymous MB": 4, "live heap MB": 1, "open files": 30, "threads": 20}
+# This figure is reported to tell the work of the JIT compiler from a leak.
+_COMPILED = "compiled code within the anonymous MB"
+# The application of each container. Requests for `solo` must wait while its only container is re-created.
+_CONTAINERS = ("solo", "pool", "pool", "pool")
+_READ_ONLY = ("site", "solo", "pool")
+_PUBLIC = (*_READ_ONLY, "blog", "shop", "forum")
+_PROTECTED = ("wiki", "crm")
+# This script behaves like _Application.
+_PHP = r"""<?php
+header('Content-Type: text/plain');
+if ($_SERVER['REQUEST_METHOD'] == 'POST') {
+    file_put_contents('../applications.log', "POST {$_SERVER['QUERY_STRING']}\n", FILE_APPEND);
+    echo hash_file('sha256', 'php://input', true);
+} else {
+    readfile('../www/forum/' . basename($_SERVER['REQUEST_URI']));
+}
+"""
 
 
 def _content(application: str, size: int) -> bytes:
     """Differs by application, so that an answer of the wrong one is noticed."""
-    return (application.encode() + _TEXT)[:size]
+    return (application.encode() + _TEXT[:size])[:size]
 
 
 class _Application(http.server.BaseHTTPRequestHandler):
@@ -85,7 +108,7 @@ class _Clients:
         self._done, self._own = threading.Event(), threading.local()
         self.answers: list[str] = []
         self.failures: list[str] = []
-        kinds = [(self._by_http1, 0.05)] * 4 + [(self._by_http2, 1), (self._by_http3, 1)]
+        kinds = [(self._by_http1, 0.16)] * 4 + [(self._by_http2, 2), (self._by_http3, 2)]
         self._threads = [threading.Thread(target=self._repeat, args=(*kind, seed)) for seed, kind in enumerate(kinds)]
         for thread in self._threads:
             thread.start()
@@ -115,12 +138,12 @@ class _Clients:
             trusting = ssl._create_unverified_context()
             connection = http.client.HTTPSConnection("127.0.0.1", self._port, timeout=_PATIENCE_SECONDS, context=trusting)
             self._own.connection = connection
-        name, size = chance.choice(("site", "blog", "shop", "wiki", "crm")), chance.choices(_SIZES, _WEIGHTS)[0]
-        known = name not in ("wiki", "crm") or chance.random() < 0.9
+        name, size = chance.choice(_PUBLIC + _PROTECTED), chance.choices(_SIZES, _WEIGHTS)[0]
+        known = name not in _PROTECTED or chance.random() < 0.9
         headers = {"Host": HOST, "Accept-Encoding": "gzip"}
         headers |= {"Authorization": _CREDENTIALS, "Cookie": "session=anna"} if known else {}
         expected, kind = _content(name, size), "GET"
-        if known and name != "site" and chance.random() < 0.2:
+        if known and name not in _READ_ONLY and chance.random() < 0.2:
             connection.request("POST", f"/{name}/?{uuid.uuid4()}", expected, headers)
             expected, kind = hashlib.sha256(expected).digest(), "POST"
         else:
@@ -137,11 +160,11 @@ class _Clients:
         command = [tools.path_of("curl"), "--silent", "--show-error", "--fail", "--insecure", "--noproxy", "*", "--http2"]
         command += ["--parallel", "--compressed", "--remote-name-all", "--resolve", f"{HOST}:{self._port}:127.0.0.1"]
         command += ["--header", f"Authorization: {_CREDENTIALS}", "--cookie", "session=anna"]
-        return self._download("HTTP/2 GET, compressed if it pays", command, ("site", "blog", "shop", "wiki", "crm"), chance)
+        return self._download("HTTP/2 GET, compressed if it pays", command, _PUBLIC + _PROTECTED, chance)
 
     def _by_http3(self, chance: random.Random) -> list[str]:
         command = [tools.path_of("gtlsclient"), "--quiet", "--exit-on-all-streams-close", "--download=."]
-        return self._download("HTTP/3 GET", [*command, "127.0.0.1", str(self._port)], ("site", "blog", "shop"), chance)
+        return self._download("HTTP/3 GET", [*command, "127.0.0.1", str(self._port)], _PUBLIC, chance)
 
     def _download(self, kind: str, command: list[str], names: tuple[str, ...], chance: random.Random) -> list[str]:
         """Several files at once on one connection."""
@@ -158,29 +181,37 @@ class _Clients:
 
 class _Site:
     """`site` has files, `blog` changes between two ports, and `wiki` has a password. `shop` and `crm`, which has
-    forward auth, are behind the tunnel of a backend."""
+    forward auth, are behind the tunnel of a backend. `forum` is a PHP script, and `solo` and `pool` are containers.
+
+    The control group holds the load balancers, their commands, Docker and PHP. The backend stands for another machine.
+    """
 
     def __init__(self, stack: ExitStack, java: str, jar: Path, directory: Path) -> None:
-        self._stack, self._java, self._jar, self._directory = stack, java, jar, directory
+        self._stack, self._java, self._directory = stack, java, directory
+        # The pages of a private copy count for the control group, and a build cannot change it during the run.
+        self._jar = Path(shutil.copy(jar, directory))
+        self._options: dict[str, list[str]] = {}
+        self.group = cgroup.create(stack, _MACHINE_MB)
         ports = machine.Ports()
         self.port, cluster, blue, green, self._shop_port = (ports.free() for _ in range(5))
         self._targets = itertools.cycle((green, blue))
         _, _, self._shop = (self._start_application(port) for port in (blue, green, self._shop_port))
-        (directory / "www" / "site").mkdir(parents=True)
-        for size in _SIZES:
-            for place in ("www", "www/site"):
-                (directory / place / f"{size}.txt").write_bytes(_content("site", size))
+        self._write_files()
+        self.engine = containers.Engine(stack, directory, directory / "www", lambda command: self._confine("lb", command))
+        for name in _CONTAINERS:
+            self.engine.start({"name": name, "domains": HOST, "paths": f"/{name}", "listen-port": str(self.port)})
         shown, hashed = certificate.make(directory), self._run("lb", "hash-password", given="a password for the soak\n")
 
         def applications(**each: dict) -> dict:
             common = {"domains": [HOST], "listen-port": self.port, "compress": True}
             return {"applications": [{"name": name, "paths": [f"/{name}"], **common, **own} for name, own in each.items()]}
 
-        settings = {"limits": {"memory": "128m"}, "http3": True, "https-redirect-port": "off"}
+        settings = {"docker": {"socket": str(self.engine.socket)}, "http3": True, "https-redirect-port": "off"}
         settings |= {"certificates": [{"chain": str(shown.chain), "key": str(shown.key)}], "allowed-listen-ports": [self.port]}
         settings["logins"] = [{"name": "sso", "url": f"http://127.0.0.1:{blue}/login", "domains": [HOST]}]
         wiki = {"port": blue, "filters": [{"auth": {"users": {"anna": hashed.strip()}}}]}
-        local = applications(site={"files": {"dir": str(directory / "www")}}, blog={"port": blue}, wiki=wiki)
+        site, forum = {"files": {"dir": str(directory / "www")}}, {"files": self._start_php()}
+        local = applications(site=site, blog={"port": blue}, wiki=wiki, forum=forum)
         crm = {"port": green, "filters": [{"auth": {"login": "sso"}}]}
         remote = applications(shop={"port": self._shop_port}, crm=crm) | {"tunnel": "on"}
         common = {"bind-address": "127.0.0.1", "admin-address": "127.0.0.1:0", "cluster-secret": str(uuid.uuid4())}
@@ -189,9 +220,31 @@ class _Site:
         (directory / "backend.json").write_text(json.dumps(common | {"port": 0, "backend-config": remote}))
         self.balancer, self.backend = self._start("lb"), self._start("backend", "--join", f"127.0.0.1:{cluster}")
         probe = [tools.path_of("curl"), "-fsk", "--noproxy", "*", "--retry", str(START_SECONDS), "--retry-delay", "1"]
-        probe += ["--retry-all-errors", "-H", f"Host: {HOST}", f"https://127.0.0.1:{self.port}/shop/"]
-        if subprocess.run(probe, capture_output=True).returncode:
-            raise Failure(f"nothing is served: {self.balancer.last_words()}; {self.backend.last_words()}")
+        probe += ["--retry-all-errors", "-H", f"Host: {HOST}"]
+        for name in _PUBLIC:
+            if subprocess.run([*probe, f"https://127.0.0.1:{self.port}/{name}/100.txt"], capture_output=True).returncode:
+                raise Failure(f"{name} is not served: {self.balancer.last_words()}; {self.backend.last_words()}")
+
+    def _write_files(self) -> None:
+        for place in ("", *_READ_ONLY, "forum"):
+            (self._directory / "www" / place).mkdir()
+            for size in _SIZES:
+                (self._directory / "www" / place / f"{size}.txt").write_bytes(_content(place or "site", size))
+
+    def _start_php(self) -> dict:
+        """Returns the `files` settings of the application."""
+        scripts, socket, file, log = (self._directory / name for name in ("php", "php.sock", "php.conf", "php.log"))
+        scripts.mkdir()
+        (scripts / "index.php").write_text(_PHP)
+        file.write_text(f"[global]\nerror_log={log}\n[www]\nlisten={socket}\npm=static\npm.max_children=5\n")
+        command = [tools.php_fpm(), "--no-php-ini", "--nodaemonize", "--allow-to-run-as-root", "--fpm-config", str(file)]
+        started = Process(self._confine("lb", command), None, log)
+        self._stack.callback(started.stop)
+        started.await_file(socket)
+        return {"dir": str(scripts), "php": f"unix:{socket}", "fallback": "/index.php"}
+
+    def _confine(self, role: str, command: list[str]) -> list[str]:
+        return cgroup.confine(self.group if role == "lb" else None, command)
 
     def _start_application(self, port: int) -> Process:
         started = Process([sys.executable, __file__, str(port)], None, self._directory / "applications.log")
@@ -204,14 +257,19 @@ class _Site:
 
     def _start(self, role: str, *flags: str) -> Process:
         file = self._directory / f"{role}.json"
-        options = peers.packaged_options(self._java, self._jar, role, file, self._directory / "classes")
-        command = [self._java, *options, "-jar", str(self._jar), role, "-c", str(file), *flags]
-        started = Process(command, None, self._directory / f"{role}.log", self._environment(role))
+        if role not in self._options:
+            archives = self._directory / f"{role}-classes"
+            self._options[role] = peers.packaged_options(self._java, self._jar, role, file, archives)
+            for cached in (self._jar, *archives.glob("*.jsa")):
+                cgroup.evict(cached)
+        command = [self._java, *self._options[role], "-jar", str(self._jar), role, "-c", str(file), *flags]
+        started = Process(self._confine(role, command), None, self._directory / f"{role}.log", self._environment(role))
         self._stack.callback(started.stop)
         return started
 
     def _run(self, role: str, *arguments: str, given: str = "", meanwhile: Callable[[], None] = lambda: None) -> str:
-        command = [self._java, "-XX:TieredStopAtLevel=1", "-jar", str(self._jar), *arguments]
+        # As in the package, commands use the options of a backend.
+        command = self._confine(role, [self._java, *self._options.get("backend", []), "-jar", str(self._jar), *arguments])
         pipes = dict.fromkeys(("stdin", "stdout", "stderr"), subprocess.PIPE)
         with subprocess.Popen(command, text=True, env=self._environment(role), **pipes) as running:
             meanwhile()
@@ -243,55 +301,133 @@ def _await_end(process: Process) -> None:
         time.sleep(0.05)
 
 
-def _size(process: Process) -> tuple[float, float]:
-    """Memory in MB: PSS, and the part of it that is no copy of a file."""
-    if process.ended():
-        raise Failure(f"a process ended: {process.last_words()}")
-    rollup = f"/proc/{process.pid}/smaps_rollup"
-    return tuple(int(first_line(rollup, name).split()[1]) / 1024 for name in ("Pss:", "Anonymous:"))
+def _histogram(process: Process, jcmd: str) -> tuple[int, str]:
+    """Returns the bytes in the heap after a full collection, and their distribution by class."""
+    command = [jcmd, "-J-Xint", str(process.pid), "GC.class_histogram"]
+    # The JVM skips the collection while a thread is inside zlib, and reports that only in its own output.
+    for _ in range(30):
+        logged = process.log.stat().st_size
+        result = subprocess.run(command, capture_output=True, text=True, timeout=_PATIENCE_SECONDS)
+        if b"GC was skipped" not in process.log.read_bytes()[logged:]:
+            break
+    else:
+        raise Failure(f"the JVM skipped every collection; see {process.log}")
+    total = re.search(r"^Total +\d+ +(\d+)", result.stdout, re.MULTILINE)
+    if not total:
+        raise Failure(f"jcmd printed no histogram: {result.stdout[-200:]} {result.stderr[:200]}")
+    return int(total[1]), result.stdout
+
+
+class Usage:
+    """The resources that one process holds over time."""
+
+    def __init__(self) -> None:
+        self.samples: dict[str, list[float]] = {figure: [] for figure in (*_ALLOWED_GROWTH, _COMPILED)}
+
+    def sample(self, process: Process) -> None:
+        if process.ended():
+            raise Failure(f"a process ended: {process.last_words()}")
+        proc = f"/proc/{process.pid}"
+        self.samples["anonymous MB"].append(int(first_line(f"{proc}/smaps_rollup", "Anonymous:").split()[1]) / 1024)
+        code = re.findall(r" rwxp .*?^Anonymous: +(\d+)", Path(proc, "smaps").read_text(), re.DOTALL | re.MULTILINE)
+        self.samples[_COMPILED].append(sum(map(int, code)) / 1024)
+        self.samples["open files"].append(len(os.listdir(f"{proc}/fd")))
+        self.samples["threads"].append(len(os.listdir(f"{proc}/task")))
+
+    def sample_heap(self, process: Process, jcmd: str) -> None:
+        """Finds leaks that fit into the heap that is already resident. This forces a collection, so call it rarely."""
+        # Requests in flight also count, so take the smallest result.
+        size, histogram = min(_histogram(process, jcmd) for _ in range(3))
+        heaps = self.samples["live heap MB"]
+        heaps.append(size / (1 << 20))
+        process.log.with_suffix(f".heap{len(heaps)}").write_text(histogram)
+
+    def quarters(self, figure: str) -> list[float]:
+        """Returns the median of each quarter of the samples."""
+        seen = self.samples[figure]
+        return [statistics.median(seen[len(seen) * i // 4 : len(seen) * (i + 1) // 4]) for i in range(4)]
+
+    def grown(self) -> list[str]:
+        """Returns the figures that have grown too much between the second quarter and the last."""
+        return [name for name, limit in _ALLOWED_GROWTH.items() if self.quarters(name)[3] - self.quarters(name)[1] > limit]
+
+
+def _soak(site: _Site, jcmd: str, seconds: int, fail: Callable[[str], None]) -> tuple[Counter, dict[str, Usage]]:
+    """A replacement would hide a leak, so they happen only in the first sixth and after the last sample. The second
+    sixth warms up the process that is measured in the other four. Returns the counts of the events, and the samples."""
+    events, start = Counter(), time.monotonic()
+    deploys = itertools.cycle((site.switch, site.restart))
+
+    def perform(*steps: Callable[[], None]) -> None:
+        for step in steps:
+            try:
+                step()
+                events[step.__name__] += 1
+            except Failure as failure:
+                fail(str(failure))
+            time.sleep(_EVENT_SECONDS)
+
+    def rounds_until(sixth: int) -> Iterator[None]:
+        while True:
+            perform(next(deploys), site.engine.recreate)
+            yield
+            if time.monotonic() - start > seconds * sixth / 6:
+                return
+
+    for _ in rounds_until(1):
+        perform(site.replace, next(deploys), site.engine.recreate)
+    for _ in rounds_until(2):
+        pass
+    usages = {site.balancer: Usage(), site.backend: Usage()}
+    for sixth in range(3, 7):
+        for _ in rounds_until(sixth):
+            for process, usage in usages.items():
+                usage.sample(process)
+        for process, usage in usages.items():
+            usage.sample_heap(process, jcmd)
+    perform(site.replace, site.switch)
+    return events, dict(zip(("load balancer", "backend"), usages.values()))
 
 
 def run(java: str, jar: Path, minutes: int, directory: Path, say: Callable[[str], None]) -> None:
-    """Replacements fall into the first third and the last step, so that one process lives long enough to show a leak.
-
-    :param directory: empty; it keeps the logs
-    """
-    events, sizes = Counter(), {"load balancer": [], "backend": []}
+    """:param directory: empty; it keeps the logs"""
+    jcmd = tools.jcmd(java)
+    for tool in ("dockerd", "docker", "busybox", "curl", "gtlsclient"):
+        tools.path_of(tool)
+    if not enter_own_network():
+        raise Missing("the soak needs root for Docker and for its network namespace")
+    start = os.times()
     with ExitStack() as stack:
         site = _Site(stack, java, jar, directory)
+        limit = f"in a control group of {_MACHINE_MB} MB" if site.group else "WITHOUT a memory control group"
+        say(f"{time.strftime('%X')} Running for {minutes} minutes {limit}. The logs are in {directory}.")
         clients = _Clients(site.port, directory, say)
         stack.callback(clients.stop)
-        start = time.monotonic()
-        for step in itertools.cycle((site.switch, site.restart, site.replace)):
-            time.sleep(_EVENT_SECONDS)
-            progress = (time.monotonic() - start) / (60 * minutes)
-            if progress > 1 / 3:
-                sizes["load balancer"].append(_size(site.balancer))
-                sizes["backend"].append(_size(site.backend))
-            if progress < 1 / 3 or progress > 1 or step != site.replace:
-                try:
-                    step()
-                    events[step.__name__] += 1
-                except Failure as failure:
-                    clients.fail(str(failure))
-            if progress > 1 and step == site.replace:
-                break
-        time.sleep(_EVENT_SECONDS)
+        events, usages = _soak(site, jcmd, 60 * minutes, clients.fail)
         clients.stop()
+        killed = cgroup.kills(site.group) if site.group else 0
+    *cpu_seconds, elapsed = (after - before for before, after in zip(start, os.times()))
     posts = Counter(line for line in (directory / "applications.log").read_text().splitlines() if line[:5] == "POST ")
-    twice = sum(count > 1 for count in posts.values())
-    counts = [*sorted(Counter(clients.answers).items()), *events.items()]
-    counts += [("POSTs that ran twice", twice), ("failed or wrong", len(clients.failures))]
+    logs = "".join((directory / f"{role}.log").read_text("utf-8", "replace") for role in ("lb", "backend"))
+    faults = {
+        "failed or wrong": len(clients.failures),
+        "POSTs that ran twice": sum(count > 1 for count in posts.values()),
+        "processes killed for lack of memory": killed,
+        "memory errors in the logs": len(re.findall("OutOf(?:Direct)?MemoryError|LEAK:", logs)),
+    }
+    counts = [*sorted(Counter(clients.answers).items()), *events.items(), *faults.items()]
     say(markdown(["", "count"], [[name, f"{count:,}"] for name, count in counts]))
-    rows, grown = [], []
-    for name, seen in sizes.items():
-        quarters = [seen[len(seen) * i // 4 : len(seen) * (i + 1) // 4] or seen for i in range(4)]
-        medians = [[statistics.median(column) for column in zip(*quarter)] for quarter in quarters]
-        rows.append([name, *(f"{pss:.0f} ({own:.1f})" for pss, own in medians)])
-        grown += [name] if medians[3][1] - medians[1][1] > _ALLOWED_GROWTH_MB else []
-    say("\n" + markdown(["MB in the last two thirds: PSS (not from files)", "1st quarter", "2nd", "3rd", "4th"], rows))
-    if clients.failures or twice or grown:
-        raise Failure(f"{len(clients.failures)} failed, {twice} ran twice, memory grew in {grown}; see the logs in {directory}")
+    rows = [
+        [f"{name}: {figure}", *(f"{value:.1f}" for value in usage.quarters(figure))]
+        for name, usage in usages.items()
+        for figure in usage.samples
+    ]
+    say("\n" + markdown(["In the last two thirds", "1st quarter", "2nd", "3rd", "4th"], rows))
+    say(f"\nIncluding its setup, the soak used {sum(cpu_seconds) / elapsed:.0%} of one CPU.")
+    problems = [f"{name}: {count}" for name, count in faults.items() if count]
+    problems += [f"the {name}'s {figure} grew" for name, usage in usages.items() for figure in usage.grown()]
+    if problems:
+        raise Failure(f"{'; '.join(problems)}; see the logs in {directory}")
 
 
 if __name__ == "__main__":

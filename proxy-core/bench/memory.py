@@ -1,12 +1,10 @@
 """Memory with the options for a machine of 512 MB: idle, as a site, and under floods in a control group of 192 MB."""
 
 import json
-import os
 import re
 import resource
 import socket
 import ssl
-import tempfile
 import threading
 import time
 from collections.abc import Callable, Iterator
@@ -14,6 +12,7 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
 
+import cgroup
 import exchange
 import peers
 from failure import Failure
@@ -32,25 +31,6 @@ _IDLE_CONNECTIONS = 4000
 _SLOW_DOWNLOADS = 1000
 
 
-def _control_group(stack: ExitStack) -> Path | None:
-    """Creates a control group with the memory limit and without swap. Returns None if that is not permitted."""
-    first_version = Path("/sys/fs/cgroup/memory")
-    if first_version.is_dir():
-        own = next(line for line in Path("/proc/self/cgroup").read_text().split() if ":memory:" in line)
-        parent = first_version / own.split(":", 2)[2].lstrip("/")
-        limits = {"memory.limit_in_bytes": _LIMIT_MB * _MB, "memory.swappiness": 0}
-    else:
-        parent, limits = first_version.parent, {"memory.max": _LIMIT_MB * _MB, "memory.swap.max": 0}
-    try:
-        group = Path(tempfile.mkdtemp(prefix="scrimp-bench-", dir=parent))
-        stack.callback(group.rmdir)
-        for name, value in limits.items():
-            (group / name).write_text(str(value))
-        return group
-    except OSError:
-        return None
-
-
 def _start(stack: ExitStack, stage: Stage, jar: Scrimp, role: str, configuration: dict, group: Path | None) -> Process:
     home = stage.new_directory()
     file = home / "scrimp.json"
@@ -60,18 +40,11 @@ def _start(stack: ExitStack, stage: Stage, jar: Scrimp, role: str, configuration
     command = [jar.java, *options, "-jar", str(jar.jar), role, "-c", str(file)]
     if group:
         for cached in (jar.jar, *jar.archives.glob("*.jsa")):
-            _evict(cached)
-        command = ["sh", "-c", f'echo $$ >{group}/cgroup.procs && exec "$@"', "-", *command]
+            cgroup.evict(cached)
+        command = cgroup.confine(group, command)
     process = Process(command, stage.cpus.proxy, home / "log", peers.environment({"STATE_DIRECTORY": str(home / "state")}))
     stack.callback(process.stop)
     return process
-
-
-def _evict(file: Path) -> None:
-    """A page of a file counts for the control group that has read it first."""
-    with open(file, "rb") as opened:
-        os.fsync(opened)
-        os.posix_fadvise(opened.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
 
 
 def _queued_megabytes(port: int, origin_port: int) -> float:
@@ -136,7 +109,7 @@ def _measure(stack: ExitStack, stage: Stage, jar: Scrimp) -> dict[str, str]:
         "https-redirect-port": "off",
         "static-backends": local,
     }
-    group = _control_group(stack)
+    group = cgroup.create(stack, _LIMIT_MB)
     balancer = _start(stack, stage, jar, "lb", {"port": cluster, "provider": "dummy", "load-balancer-config": settings}, group)
     announced = [{"name": "plain", "domains": [HOST], "listen-port": plain, "port": origin_port}]
     member = {"port": 0, "provider": "manual", "provider-config": {"addresses": [f"127.0.0.1:{cluster}"]}}

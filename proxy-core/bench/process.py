@@ -5,6 +5,7 @@ import os
 import resource
 import signal
 import subprocess
+import time
 from collections.abc import Callable
 from pathlib import Path
 
@@ -60,6 +61,14 @@ class Process:
 
     def ended(self) -> bool:
         return self._process.poll() is not None
+
+    def await_file(self, file: Path, seconds: float = 60) -> None:
+        """Waits until the process has created a file, such as its socket."""
+        deadline = time.monotonic() + seconds
+        while not file.exists():
+            if self.ended() or time.monotonic() > deadline:
+                raise Failure(f"{file} was not created: {self.last_words()}")
+            time.sleep(0.1)
 
     def last_words(self) -> str:
         lines = self.log.read_text("utf-8", "replace").strip().splitlines()

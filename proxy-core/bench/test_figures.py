@@ -17,6 +17,7 @@ from xml.etree import ElementTree
 import chart
 import cli
 import cpu
+import endurance
 import results
 import syscalls
 import tools
@@ -46,6 +47,23 @@ def h2load_output(succeeded: int, status_2xx: int, data: int = 0) -> str:
         f"traffic: 1.50KB (1500) total, 1KB (1000) headers (space savings 0.00%), 1KB ({data}) data\n"
         "time for connect:    40.00ms     40.00ms     40.00ms         0us   100.00%\n"
     )
+
+
+class EnduranceTest(unittest.TestCase):
+    @staticmethod
+    def grown(figure: str, samples: list[float]) -> list[str]:
+        usage = endurance.Usage()
+        usage.samples = {name: [50] * 4 for name in usage.samples} | {figure: samples}
+        return usage.grown()
+
+    def test_steady_growth_is_a_leak(self):
+        self.assertEqual(["anonymous MB"], self.grown("anonymous MB", list(range(90, 102))))
+
+    def test_a_leak_inside_the_resident_heap_is_found(self):
+        self.assertEqual(["live heap MB"], self.grown("live heap MB", [12, 13, 14, 15]))
+
+    def test_a_single_peak_is_not_a_leak(self):
+        self.assertEqual([], self.grown("anonymous MB", [90] * 11 + [120]))
 
 
 class Responses(unittest.TestCase):

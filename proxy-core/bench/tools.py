@@ -15,6 +15,9 @@ PACKAGES = {
     "traefik": None,
     "wrk": "wrk",
     "curl": "curl",
+    "docker": "docker.io",
+    "dockerd": "docker.io",
+    "busybox": "busybox-static",
     "git": "git",
     "ip": "iproute2",
     "gunicorn": "gunicorn",
@@ -50,6 +53,22 @@ def java(chosen: str | None) -> str:
     if not found:
         raise Missing(f"{candidate} is no program; name a Java by --java or JAVA_HOME")
     return found
+
+
+def php_fpm() -> str:
+    """Returns the path of php-fpm, whose name includes its version on Debian."""
+    for directory in _PATH.split(":"):
+        for found in Path(directory).glob("php-fpm*"):
+            return str(found)
+    raise Missing("php-fpm is missing: apt-get install --no-install-recommends php-fpm")
+
+
+def jcmd(java_: str) -> str:
+    """Returns the path of the jcmd that belongs to a Java."""
+    found = Path(java_).resolve().with_name("jcmd")
+    if not found.exists():
+        raise Missing(f"{found} is missing; name the Java of a full JDK by --java or JAVA_HOME")
+    return str(found)
 
 
 def version(command: list[str]) -> str:
