@@ -4,6 +4,7 @@ import io.scrimplb.app.access.abuse.Bans;
 import io.scrimplb.app.access.abuse.SharedRateLimits;
 import io.scrimplb.app.access.api.BanResources;
 import io.scrimplb.app.access.auth.AuthContext;
+import io.scrimplb.app.access.auth.oidc.Logouts;
 import io.scrimplb.app.access.catalogue.AccessProblem;
 import io.scrimplb.app.access.cli.BanCommands;
 import io.scrimplb.app.access.cli.ConsoleCommand;
@@ -65,8 +66,13 @@ public final class AccessModule implements FeatureModule {
                 balancer.peers(),
                 Worker.named("rate-limits"),
                 System::nanoTime);
-        var auth = new AuthFeature(() ->
-                new AuthContext(Worker::named, identity::accepted, balancer.metrics(), bans::failedLogin, applyAgain));
+        var auth = new AuthFeature(() -> new AuthContext(
+                Worker::named,
+                identity::accepted,
+                () -> Logouts.open(balancer.peers(), balancer.roster(), balancer.files(), Worker.named("logouts")),
+                balancer.metrics(),
+                bans::failedLogin,
+                applyAgain));
         var console = new ConsoleFeature(
                 settings, balancer.access(), auth, balancer.admin(), balancer::adminSources, applyAgain);
         balancer.add(

@@ -1,5 +1,6 @@
 package io.scrimplb.app.access.auth;
 
+import io.scrimplb.app.access.auth.oidc.Logouts;
 import io.scrimplb.app.core.metrics.Metrics;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.model.application.AuthSpec;
@@ -15,6 +16,7 @@ import java.util.function.Supplier;
  *
  * @param workers creates a named worker, which the caller must close
  * @param secrets supplies the secrets that the cluster accepts, current secret first; may be called from any thread
+ * @param openLogouts opens the table of logouts, which the caller must close; may be called only once
  * @param failedLogin receives the client address for each wrong password or similar failure, on any thread; must not
  *     block
  * @param bindAgain schedules an update of the proxy's spec, for example after the address of an auth service has
@@ -23,6 +25,7 @@ import java.util.function.Supplier;
 public record AuthContext(
         Function<String, Worker> workers,
         Supplier<List<ClusterSecret>> secrets,
+        Supplier<Logouts> openLogouts,
         Metrics metrics,
         Consumer<InetAddress> failedLogin,
         Runnable bindAgain) {

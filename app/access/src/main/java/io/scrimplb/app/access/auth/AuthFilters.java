@@ -1,5 +1,6 @@
 package io.scrimplb.app.access.auth;
 
+import io.scrimplb.app.access.auth.oidc.Logouts;
 import io.scrimplb.app.core.config.PasswordHashes;
 import io.scrimplb.app.model.application.AuthGuardSpec;
 import io.scrimplb.app.model.application.AuthSpec;
@@ -36,6 +37,9 @@ public final class AuthFilters implements AutoCloseable {
     /** Created lazily when an application or the console first needs password checks. */
     private @Nullable PasswordChecks passwords;
 
+    /** Opened when the first OpenID Connect login is used. */
+    private @Nullable Logouts logouts;
+
     public AuthFilters(AuthContext context) {
         this.context = context;
     }
@@ -44,7 +48,10 @@ public final class AuthFilters implements AutoCloseable {
         if (config.kind() instanceof LoginConfig.Forward forward) {
             return new ForwardLogin(config, forward, context, ForwardLogin.MAX_IN_FLIGHT);
         }
-        return new OidcLogin(config, (LoginConfig.Oidc) config.kind(), context);
+        if (logouts == null) {
+            logouts = context.openLogouts().get();
+        }
+        return new OidcLogin(config, (LoginConfig.Oidc) config.kind(), context, logouts);
     }
 
     public ProxySpec bind(ProxySpec spec) {
@@ -158,6 +165,9 @@ public final class AuthFilters implements AutoCloseable {
         logins = Map.of();
         if (passwords != null) {
             passwords.close();
+        }
+        if (logouts != null) {
+            logouts.close();
         }
     }
 }

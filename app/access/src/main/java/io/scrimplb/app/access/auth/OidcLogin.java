@@ -4,6 +4,7 @@ import io.scrimplb.app.access.auth.oidc.BrowserRequest;
 import io.scrimplb.app.access.auth.oidc.Discovery;
 import io.scrimplb.app.access.auth.oidc.LoginAttempt;
 import io.scrimplb.app.access.auth.oidc.LoginPages;
+import io.scrimplb.app.access.auth.oidc.Logouts;
 import io.scrimplb.app.access.auth.oidc.Provider;
 import io.scrimplb.app.access.auth.oidc.Session;
 import io.scrimplb.app.access.auth.oidc.SessionKeys;
@@ -59,15 +60,17 @@ final class OidcLogin implements Login {
 
     private final LoginConfig.Oidc config;
     private final Sessions sessions;
+    private final Logouts logouts;
     private final Provider provider;
     private final String prefix;
     private final String callback;
     private final String logout;
 
-    OidcLogin(LoginConfig login, LoginConfig.Oidc config, AuthContext context) {
+    OidcLogin(LoginConfig login, LoginConfig.Oidc config, AuthContext context, Logouts logouts) {
         Clock clock = Clock.systemUTC();
         this.config = config;
-        this.sessions = new Sessions(login, config, context.secrets(), clock);
+        this.sessions = new Sessions(login, config, context.secrets(), logouts::contains, clock);
+        this.logouts = logouts;
         this.provider = new Provider(login.name(), config, context.workers().apply("login-" + login.name()), clock);
         this.prefix = "/.scrimp/login/" + login.name();
         this.callback = prefix + "/callback";
@@ -211,17 +214,18 @@ final class OidcLogin implements Login {
      * user out.
      */
     private @Nullable LocalReply logOut(FilteredRequest request, BrowserRequest browser) {
+        Sessions.Known known = sessions.of(browser);
         if (!browser.methodIs("POST") || browser.isCrossOrigin()) {
-            Sessions.Known known = sessions.of(browser);
             return unchanged(
                     request,
                     known == null
                             ? LoginPages.loggedOut()
                             : LoginPages.loggedIn(known.session().user(), logout));
         }
+        CompletableFuture<?> ended = known == null ? CompletableFuture.completedFuture(true) : logouts.add(known);
         return await(
                 request,
-                provider.discovery(),
+                ended.thenCombine(provider.discovery(), (saved, found) -> found),
                 (later, found) -> Optional.ofNullable(found)
                         .flatMap(there -> there.logoutUrl(config))
                         .map(url -> LoginPages.redirect(303, url))

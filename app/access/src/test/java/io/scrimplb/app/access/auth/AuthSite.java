@@ -7,6 +7,7 @@ import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpExchange;
 import io.scrimplb.app.access.AccessModule;
 import io.scrimplb.app.access.AuthFeature;
+import io.scrimplb.app.access.auth.oidc.Logouts;
 import io.scrimplb.app.core.config.ConfigException;
 import io.scrimplb.app.core.config.ConfigLoader;
 import io.scrimplb.app.core.config.ConfigSchema;
@@ -16,7 +17,12 @@ import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.core.config.Overrides;
 import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.metrics.Metrics;
+import io.scrimplb.app.core.peers.HybridClock;
+import io.scrimplb.app.core.peers.Peers;
+import io.scrimplb.app.core.peers.Roster;
 import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.core.process.state.SavedStates;
+import io.scrimplb.app.core.process.state.StateDirectory;
 import io.scrimplb.app.routing.registry.ClaimPolicy;
 import io.scrimplb.app.routing.registry.ListenerTlsPolicy;
 import io.scrimplb.app.routing.registry.RegistryPolicy;
@@ -42,6 +48,7 @@ import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Clock;
 import java.time.Duration;
 import java.util.Base64;
 import java.util.List;
@@ -81,8 +88,13 @@ final class AuthSite implements AutoCloseable {
     private final ProxyEngine proxy = ProxyEngine.create(ProxyOptions.defaults());
     private final FeatureContext features = new FeatureContext();
     private final Worker control = Worker.named("test-control");
-    private final AuthFeature auth = new AuthFeature(() ->
-            new AuthContext(Worker::named, List::of, metrics, failedLogins::add, () -> control.execute(this::apply)));
+    private final AuthFeature auth = new AuthFeature(() -> new AuthContext(
+            Worker::named,
+            List::of,
+            this::openLogouts,
+            metrics,
+            failedLogins::add,
+            () -> control.execute(this::apply)));
 
     /** A request that a server got. */
     record Seen(String method, String target, Headers headers, String body) {
@@ -275,5 +287,13 @@ final class AuthSite implements AutoCloseable {
         proxy.close();
         auth.close();
         applications.close();
+    }
+
+    private Logouts openLogouts() {
+        Peers peers = new Peers();
+        Worker worker = Worker.named("logouts");
+        var files = new SavedStates(new StateDirectory(directory), name -> worker);
+        var roster = new Roster(peers, files, worker, new HybridClock(Clock.systemUTC(), System::nanoTime));
+        return Logouts.open(peers, roster, files, worker);
     }
 }

@@ -38,6 +38,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -243,7 +244,7 @@ final class ForwardAuthTest {
             try (var forFour = new ForwardLogin(
                     config,
                     service,
-                    new AuthContext(Worker::named, List::of, new Metrics(), client -> {}, () -> {}),
+                    new AuthContext(Worker::named, List::of, Assertions::fail, new Metrics(), client -> {}, () -> {}),
                     4)) {
                 var unused = proxy.apply(ProxySpec.of(
                         List.of(new HttpListenerSpec(

@@ -19,6 +19,7 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -36,7 +37,7 @@ final class PasswordChecksTest {
     private String hashPrefix = "";
 
     private final PasswordChecks checks = new PasswordChecks(
-            new AuthContext(name -> worker, List::of, new Metrics(), failed::add, () -> {}),
+            new AuthContext(name -> worker, List::of, Assertions::fail, new Metrics(), failed::add, () -> {}),
             this::now,
             (password, hash) -> {
                 busyNanos += TimeUnit.MILLISECONDS.toNanos(Long.parseLong(hash.substring(this.hashPrefix.length())));

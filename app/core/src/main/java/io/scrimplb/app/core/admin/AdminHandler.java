@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -34,6 +35,9 @@ final class AdminHandler {
     private static final URI NO_QUERY = URI.create("/");
 
     private static final String READINESS = "/readyz";
+
+    /** The paths that every local user may read if there is no admin token. Monitoring agents run as separate users. */
+    private static final Set<String> MONITORING = Set.of("/healthz", READINESS, "/metrics");
 
     /** Maximum body size for a client without a token. It is large enough for a login request. */
     static final int MAX_PUBLIC_BODY_BYTES = 2 * 1024;
@@ -85,8 +89,10 @@ final class AdminHandler {
 
     /**
      * Decides from a request's head whether to serve it, and returns how to process its body. Called on the event loop.
+     *
+     * @param isOwner whether the client is known to run as root or as the user of this process
      */
-    Admission admit(HttpRequest request, InetAddress client) throws RequestRefusedException {
+    Admission admit(HttpRequest request, InetAddress client, boolean isOwner) throws RequestRefusedException {
         if (!published && ForwardingGuard.isFromLoadBalancer(request.headers())) {
             throw new RequestRefusedException(
                     403, "an admin address cannot be the endpoint of an application; correct the application's port");
@@ -111,11 +117,20 @@ final class AdminHandler {
         boolean localCheck = reads && path.equals(READINESS) && client.isLoopbackAddress() && !forwarded;
         boolean everybody =
                 localCheck || (match.isPresent() && match.get().page().access() == Access.PUBLIC);
-        Caller caller = !everybody
+        Caller identified = !everybody
                 ? identify(request, client, forwarded)
                 : reads && path.equals(Resource.SESSION)
                         ? identifyIfPossible(request, client, forwarded)
                         : stranger(client);
+        if (reads && identified.isAnyLocalUser() && !isOwner && dependsOnUser(request)) {
+            if (!everybody) {
+                throw Authentication.unauthorized(
+                        "only root and the user that runs this process may read without a token; use sudo, or send a"
+                                + " token from 'scrimp token create' (Authorization: Bearer …)");
+            }
+            identified = stranger(client);
+        }
+        Caller caller = identified;
         // Report an unknown path only after authentication, so that anonymous clients cannot discover resources.
         ResourceTable.Page page = match.orElseThrow(() -> table.notFound(path)).page();
         if (!reads && caller.isAnyLocalUser()) {
@@ -254,5 +269,11 @@ final class AdminHandler {
         return query == null
                 ? Map.of()
                 : new QueryStringDecoder(query, StandardCharsets.UTF_8, false, MAX_PARAMETERS, true).parameters();
+    }
+
+    /** Returns whether the result of {@link #admit} may depend on which local user has sent the request. */
+    boolean dependsOnUser(HttpRequest request) {
+        return authentication.admitsLocalUsers()
+                && !MONITORING.contains(request.uri().split("\\?", 2)[0]);
     }
 }

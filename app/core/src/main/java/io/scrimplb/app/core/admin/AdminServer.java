@@ -44,8 +44,8 @@ import org.slf4j.LoggerFactory;
  * also answers health checks. The metrics and status pages are generated on other threads. Thread-safe.
  */
 public final class AdminServer implements AutoCloseable {
-    /** One thread for the metrics and one for the status. The threads terminate when idle. */
-    private static final int WORKERS = 2;
+    /** One thread each for the metrics, the status and the lookup of local users. The threads terminate when idle. */
+    private static final int WORKERS = 3;
 
     private static final long WORKER_IDLE_SECONDS = 30;
     /**
@@ -151,8 +151,8 @@ public final class AdminServer implements AutoCloseable {
                 // requests a minute.
                 .childOption(ChannelOption.ALLOCATOR, UnpooledByteBufAllocator.DEFAULT)
                 .childOption(ChannelOption.RECVBUF_ALLOCATOR, new FixedRecvByteBufAllocator(READ_BYTES))
-                .childHandler(
-                        new AdminPipeline(new AdminHandler(authentication, guard, table, () -> unixSocket, false)));
+                .childHandler(new AdminPipeline(
+                        new AdminHandler(authentication, guard, table, () -> unixSocket, false), workers));
     }
 
     private ChannelFuture bind(ServerBootstrap bootstrap, SocketAddress at) {
@@ -237,9 +237,11 @@ public final class AdminServer implements AutoCloseable {
         private static final int MAX_HEADER_BYTES = 16 * 1024;
 
         private final AdminHandler handler;
+        private final Executor lookups;
         private final ConnectionLimits limits = new ConnectionLimits();
 
-        AdminPipeline(AdminHandler handler) {
+        AdminPipeline(AdminHandler handler, Executor lookups) {
+            this.lookups = lookups;
             this.handler = handler;
         }
 
@@ -253,7 +255,7 @@ public final class AdminServer implements AutoCloseable {
                             new HttpServerCodec(bounds),
                             // Holds back further requests while one is being answered.
                             new FlowControlHandler(),
-                            new AdminConnection(channel, handler, limits));
+                            new AdminConnection(channel, handler, limits, lookups));
         }
     }
 }

@@ -88,6 +88,11 @@ final class Authentication {
         return Caller.ADMIN;
     }
 
+    /** Returns whether a client on a loopback address may be admitted without a token. */
+    boolean admitsLocalUsers() {
+        return adminToken == null && withoutToken.isAnyLocalUser();
+    }
+
     private Caller ofToken(String text, InetAddress client) throws RequestRefusedException {
         if (tokens.keys().isEmpty()) {
             throw unauthorized(
@@ -129,7 +134,7 @@ final class Authentication {
         return before ? tooMany() : unauthorized(why);
     }
 
-    private static RequestRefusedException unauthorized(String why) {
+    static RequestRefusedException unauthorized(String why) {
         return new RequestRefusedException(Reply.text(401, why).with("WWW-Authenticate", CHALLENGE));
     }
 

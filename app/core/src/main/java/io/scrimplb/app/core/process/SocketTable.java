@@ -42,6 +42,9 @@ public final class SocketTable {
     /** We read only the first 64 bytes of {@code sockstat}, because the TCP socket count is near the top. */
     private static final int COUNTS_BYTES = 64;
 
+    /** The kernel can skip a socket if the table changes while it is being read. */
+    private static final int SEARCH_ATTEMPTS = 2;
+
     private SocketTable() {}
 
     /**
@@ -138,6 +141,36 @@ public final class SocketTable {
      */
     public record Search(List<Entry> found, int examined) {}
 
+    /**
+     * Returns whether root or the user of this process opened the client's end of a local TCP connection. Returns false
+     * if the owner cannot be determined. This reads whole tables, which is slow on a busy machine.
+     */
+    public static boolean isOpenedByOwnUserOrRoot(InetSocketAddress client, InetSocketAddress server) {
+        try {
+            String ownId = Integer.toUnsignedString((Integer) Files.getAttribute(Path.of("/proc/self"), "unix:uid"));
+            for (int attempt = 0; attempt < SEARCH_ATTEMPTS; attempt++) {
+                for (String table : tables(false)) {
+                    for (Entry entry : connectionsFrom(table, client.getPort())) {
+                        if (entry.local().equals(client) && entry.remote().equals(server)) {
+                            // A socket that its process has closed has no inode, and is listed as belonging to root.
+                            return !entry.inode().equals("0")
+                                    && (entry.userId().equals("0")
+                                            || entry.userId().equals(ownId));
+                        }
+                    }
+                }
+            }
+            return false;
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
+    private static List<Entry> connectionsFrom(String table, int port) throws IOException {
+        return read(table, LOCAL, ":" + HexFormat.of().withUpperCase().toHexDigits((short) port), false)
+                .found();
+    }
+
     /** Finds the UDP sockets that are connected to an IPv4 address. */
     public static Search datagramSocketsTo(InetAddress host) throws IOException {
         int word = ByteBuffer.wrap(host.getAddress())
@@ -148,12 +181,12 @@ public final class SocketTable {
     }
 
     /**
-     * Reads the entries of a kernel socket table in which the given column starts with {@code prefix}.
+     * Reads the entries of a kernel socket table in which the given column contains {@code text}.
      *
      * @param first true if all matches are at the top of the table. Reading then stops at the first line that does not
      *     match
      */
-    private static Search read(String table, int column, String prefix, boolean first) throws IOException {
+    private static Search read(String table, int column, String text, boolean first) throws IOException {
         int examined = 0;
         List<Entry> found = new ArrayList<>();
         try (BufferedReader lines = Files.newBufferedReader(TABLES.resolve(table), StandardCharsets.US_ASCII)) {
@@ -161,8 +194,8 @@ public final class SocketTable {
             lines.readLine();
             for (String line = lines.readLine(); line != null; line = lines.readLine()) {
                 examined++;
-                String[] columns = line.contains(prefix) ? columns(line) : new String[0];
-                if (columns.length > INODE && columns[column].startsWith(prefix)) {
+                String[] columns = line.contains(text) ? columns(line) : new String[0];
+                if (columns.length > INODE && columns[column].contains(text)) {
                     found.add(new Entry(
                             address(columns[LOCAL]), address(columns[REMOTE]), columns[USER], columns[INODE]));
                 } else if (first) {

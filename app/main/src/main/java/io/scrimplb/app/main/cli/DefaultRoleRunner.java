@@ -29,6 +29,7 @@ final class DefaultRoleRunner implements RoleRunner {
 
     @Override
     public void prepare() {
+        NativeLibraries.chooseDirectory();
         JGroupsMembership.prepare();
     }
 
@@ -55,6 +56,7 @@ final class DefaultRoleRunner implements RoleRunner {
     @Override
     public int runDemo() {
         Main.logOnlyWarnings();
+        NativeLibraries.chooseDirectory();
         return run(signals -> signals.await(Demo.start(out)));
     }
 

@@ -53,6 +53,9 @@ public final class Main {
         setDefault(FLIGHT_RECORDER_EVENTS, "false");
         setDefault(UNUSED_CONVERTERS, "java.sql.*,java.time.*");
         setDefault(NO_CLOSURES, "true");
+        if (System.getProperty(SystemTrust.BUNDLE) != null && System.getProperty("javax.net.ssl.trustStore") == null) {
+            SystemTrust.install();
+        }
     }
 
     /**
@@ -63,7 +66,7 @@ public final class Main {
         setDefault("org.slf4j.simpleLogger.defaultLogLevel", "warn");
     }
 
-    private static void setDefault(String property, String value) {
+    static void setDefault(String property, String value) {
         if (System.getProperty(property) == null) {
             System.setProperty(property, value);
         }

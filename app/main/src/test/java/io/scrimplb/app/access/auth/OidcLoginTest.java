@@ -610,4 +610,21 @@ class OidcLoginTest {
                 .doesNotContain(browser.cookies("wiki.test").values())
                 .doesNotContain(TestProvider.parameters(url).get("state"), TestProvider.SECRET);
     }
+
+    @Test
+    void aLogoutEndsCopiesOfTheCookieButNoOtherSession() throws IOException {
+        logIn(WIKI);
+        CookieClient phone = browser;
+        browser = new CookieClient(port);
+        logIn(WIKI);
+        CookieClient thief = new CookieClient(port);
+        thief.cookies("wiki.test").putAll(browser.cookies("wiki.test"));
+        assertThat(thief.open(WIKI).status()).isEqualTo(200);
+
+        browser.send("POST", LOGOUT);
+
+        assertThat(thief.open(WIKI).status()).isEqualTo(302);
+        assertThat(phone.open(WIKI).status()).isEqualTo(200);
+        assertThat(logIn(WIKI).status()).isEqualTo(200);
+    }
 }

@@ -27,6 +27,9 @@ public final class SavedHistory {
     /** Minimum interval between saves of the event log. */
     private static final Duration EVENT_PAUSE = Duration.ofMinutes(1);
 
+    /** Minimum interval between heartbeats. After a crash, the downtime is counted from the last heartbeat. */
+    private static final Duration HEARTBEAT_PAUSE = Duration.ofSeconds(15);
+
     private static final String REMAINDERS = "history-remainders";
     private static final String REMAINDER = ".usage";
     private static final Logger log = LoggerFactory.getLogger(SavedHistory.class);
@@ -37,6 +40,7 @@ public final class SavedHistory {
     private final HistoryFile usageFile;
     private final HistoryFile chartFile;
     private final HistoryFile eventFile;
+    private final HistoryFile heartbeatFile;
     private final StateDirectory remainders;
     private long savedEvents;
     private boolean open;
@@ -52,17 +56,19 @@ public final class SavedHistory {
         this.events = events;
         this.replacing = replacing;
         List<SavedState> parts = files.files(
-                List.of("history-usage", "history-charts", "history-events"),
+                List.of("history-usage", "history-charts", "history-events", "history-heartbeat"),
                 "after a restart, the history and the events will be lost");
         long now = System.nanoTime();
         this.usageFile = new HistoryFile(parts.get(0), history.ledger()::write, PAUSE, now + PAUSE.toNanos());
         this.chartFile = new HistoryFile(parts.get(1), history::write, PAUSE, now + PAUSE.toNanos());
         this.eventFile = new HistoryFile(parts.get(2), events::write, EVENT_PAUSE, now);
+        this.heartbeatFile = new HistoryFile(parts.get(3), history.ledger()::writeHeartbeat, HEARTBEAT_PAUSE, now);
         this.remainders = new StateDirectory(files.path(REMAINDERS));
     }
 
     synchronized void load() {
         usageFile.load(history.ledger()::read);
+        heartbeatFile.load(history.ledger()::readHeartbeat);
         chartFile.load(history::read);
         eventFile.load(events::read);
         if (replacing) {
@@ -77,8 +83,12 @@ public final class SavedHistory {
             return;
         }
         sampled = true;
-        if (takeRemainders() || usageFile.isDue(nowNanos)) {
+        // Save an outage before the heartbeat moves past it, or a second crash would erase it.
+        if (takeRemainders() || usageFile.isDue(nowNanos) || history.ledger().hasUnsavedOutage()) {
             usageFile.save(nowNanos);
+        }
+        if (heartbeatFile.isDue(nowNanos)) {
+            heartbeatFile.save(nowNanos);
         }
         if (chartFile.isDue(nowNanos)) {
             chartFile.save(nowNanos);

@@ -123,6 +123,8 @@ final class UsageLedger {
     private long outageTo;
     private long outageEndNanos;
 
+    private boolean hasUnsavedOutage;
+
     UsageLedger(int maxAccounts) {
         this.maxAccounts = maxAccounts;
     }
@@ -252,6 +254,7 @@ final class UsageLedger {
      * @param sign 1 to add the downtime, or -1 to undo an earlier addition
      */
     private void outage(long fromMillis, long toMillis, int sign) {
+        hasUnsavedOutage = true;
         int affected = 0;
         for (Account account : accounts.values()) {
             if (account.state != State.UNCOUNTED) {
@@ -349,8 +352,8 @@ final class UsageLedger {
      */
     synchronized void write(HistoryFile.Output out) throws IOException {
         accounts.values().forEach(this::settle);
-        out.writeLong(observedMillis);
-        out.writeBoolean(alone);
+        hasUnsavedOutage = false;
+        writeHeartbeat(out);
         List<String> names = byImportance();
         for (int span = SPANS.size() - 1; span >= 0; span--) {
             for (String name : names) {
@@ -393,5 +396,25 @@ final class UsageLedger {
         observedMillis = savedMillis;
         alone = wasAlone;
         evict();
+    }
+
+    /** Returns whether an outage of this load balancer has been recorded since the last {@link #write}. */
+    synchronized boolean hasUnsavedOutage() {
+        return hasUnsavedOutage;
+    }
+
+    /** Writes when this load balancer was last serving clients, and whether it had peers at that time. */
+    synchronized void writeHeartbeat(HistoryFile.Output out) throws IOException {
+        out.writeLong(observedMillis);
+        out.writeBoolean(alone);
+    }
+
+    /** Applies a heartbeat that is newer than the saved usage. The time in between is neither uptime nor downtime. */
+    synchronized void readHeartbeat(HistoryFile.Input in) throws IOException {
+        long millis = in.readLong();
+        if (millis > observedMillis) {
+            observedMillis = millis;
+            alone = in.readBoolean();
+        }
     }
 }

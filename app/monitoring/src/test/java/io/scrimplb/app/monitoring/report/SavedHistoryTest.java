@@ -10,6 +10,10 @@ import io.scrimplb.app.core.process.state.StateDirectory;
 import io.scrimplb.app.core.store.Configuration;
 import io.scrimplb.app.core.store.DocumentKey;
 import io.scrimplb.app.core.store.Revision;
+import io.scrimplb.app.routing.registry.ApplicationStatus;
+import io.scrimplb.app.routing.registry.EndpointStatus;
+import io.scrimplb.app.routing.registry.TestRoutes;
+import io.scrimplb.app.routing.rollout.RolloutStatus;
 import io.scrimplb.app.routing.status.ClusterEvent;
 import io.scrimplb.proxy.telemetry.ApplicationCounters;
 import java.io.IOException;
@@ -20,6 +24,7 @@ import java.time.Instant;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -55,6 +60,20 @@ final class SavedHistoryTest {
             balancer.history.sample(System.nanoTime());
             saved.saveIfDue(System.nanoTime() + sinceStart.toNanos());
             disk.runDue();
+            return this;
+        }
+
+        /** Serves an application between two times, in seconds on the wall clock that all runs share. */
+        Run live(int from, int to) {
+            var endpoint = new EndpointStatus("web", "10.0.0.1:80", 100, null, false, 0, Map.of());
+            balancer.applications.add(new ApplicationStatus(
+                    "blog", "http", TestRoutes.of(":80 a.test/"), List.of(endpoint), null, 0, RolloutStatus.NONE, ""));
+            for (int second = from; second <= to; second += 10) {
+                Duration age = Duration.ofSeconds(second - from);
+                long millis = balancer.clock.millis() + second * 1000L;
+                balancer.history.ledger().observe(balancer.status(), name -> false, millis, age.toNanos());
+                sample(age);
+            }
             return this;
         }
 
@@ -198,5 +217,21 @@ final class SavedHistoryTest {
 
         assertThat(run.balancer.history.takeServed()).containsEntry("blog", new Usage(0, 0, 0, 500, 0, 0));
         run.stop();
+    }
+
+    @Test
+    void downtimeBeginsAtEachCrashAndNotAtTheLastSave() {
+        new Run(false).live(0, 300).kill();
+        new Run(false).live(305, 365).kill();
+
+        Run third = new Run(false).live(372, 372);
+
+        long now = third.balancer.clock.millis() + 372_000;
+        assertThat(third.balancer.history.ledger().read("blog", HistorySpan.MONTH, now).stream()
+                        .filter(Objects::nonNull)
+                        .mapToLong(Usage::downSeconds)
+                        .sum())
+                .isEqualTo(5 + 7);
+        third.stop();
     }
 }

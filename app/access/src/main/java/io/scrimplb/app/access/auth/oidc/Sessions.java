@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicReferenceArray;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -40,8 +41,11 @@ public final class Sessions {
     /** An upper bound on the length of a valid session cookie. */
     private static final int MAX_COOKIE_CHARS = 4096;
 
-    /** @param headers the header edits that pass the user's identity to the application */
-    public record Known(Session session, List<HeaderEdit> headers) {}
+    /**
+     * @param id the cookie's nonce, which cannot be changed without invalidating the cookie
+     * @param headers the header edits that pass the user's identity to the application
+     */
+    public record Known(String id, Session session, List<HeaderEdit> headers) {}
 
     private record Entry(String cookie, String host, boolean secure, Known known) {}
 
@@ -51,6 +55,7 @@ public final class Sessions {
     private final LoginConfig login;
     private final LoginConfig.Oidc config;
     private final Supplier<List<ClusterSecret>> secrets;
+    private final Predicate<Known> isLoggedOut;
     private final Clock clock;
     private final String cookieName;
     private final String cookieStart;
@@ -61,10 +66,16 @@ public final class Sessions {
      * @param secrets supplies the cluster secrets from which the cookie keys are derived (see {@link SessionKeys#of});
      *     must not block
      */
-    public Sessions(LoginConfig login, LoginConfig.Oidc config, Supplier<List<ClusterSecret>> secrets, Clock clock) {
+    public Sessions(
+            LoginConfig login,
+            LoginConfig.Oidc config,
+            Supplier<List<ClusterSecret>> secrets,
+            Predicate<Known> isLoggedOut,
+            Clock clock) {
         this.login = login;
         this.config = config;
         this.secrets = secrets;
+        this.isLoggedOut = isLoggedOut;
         this.clock = clock;
         this.cookieName = LoginConfig.OWN_COOKIE + "." + login.name();
         this.cookieStart = cookieName + "=";
@@ -102,7 +113,7 @@ public final class Sessions {
         return cookieName;
     }
 
-    /** Returns the request's session, or null if it has no unexpired session for this site. */
+    /** Returns the request's session, or null if it has no valid session for this site. */
     public @Nullable Known of(BrowserRequest request) {
         long now = now();
         Generation present = present(now);
@@ -111,7 +122,8 @@ public final class Sessions {
                     ? find(cookie, request, present)
                     : null;
             if (known != null
-                    && now - known.session().created() < config.sessionTime().toSeconds()) {
+                    && now - known.session().created() < config.sessionTime().toSeconds()
+                    && !isLoggedOut.test(known)) {
                 return known;
             }
         }
@@ -138,7 +150,7 @@ public final class Sessions {
         if (session == null) {
             return null;
         }
-        Known known = new Known(session, headers(session.user()));
+        Known known = new Known(cookie.substring(0, NONCE_CHARS), session, headers(session.user()));
         present.entries()
                 .set(
                         slot ^ ThreadLocalRandom.current().nextInt(2),

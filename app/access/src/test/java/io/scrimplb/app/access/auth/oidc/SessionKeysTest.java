@@ -92,8 +92,8 @@ class SessionKeysTest {
     void aRememberedSessionEndsInTimeAndWithTheSecret() {
         AtomicReference<List<ClusterSecret>> secrets = new AtomicReference<>(List.of(SECRET));
         LoginConfig login = new LoginConfig("sso", config("client"), List.of(), List.of(), List.of("app.test"));
-        Sessions expiring = new Sessions(login, config("client"), () -> List.of(SECRET), clock);
-        Sessions rotated = new Sessions(login, config("client"), secrets::get, clock);
+        Sessions expiring = new Sessions(login, config("client"), () -> List.of(SECRET), known -> false, clock);
+        Sessions rotated = new Sessions(login, config("client"), secrets::get, known -> false, clock);
         byte[] bytes = ("GET / HTTP/1.1\r\nHost: app.test\r\nCookie: scrimp_login.sso=" + cookie + "\r\n\r\n")
                 .getBytes(StandardCharsets.US_ASCII);
         RequestHead head = new RequestHead();

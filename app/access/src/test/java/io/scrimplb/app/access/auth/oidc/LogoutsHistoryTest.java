@@ -1,0 +1,46 @@
+package io.scrimplb.app.access.auth.oidc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.scrimplb.app.core.peers.TableSimulation;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+final class LogoutsHistoryTest {
+    private static Sessions.Known session(int number) {
+        User user = new User("user " + number % 3, "", "", List.of());
+        return new Sessions.Known("id " + number, new Session(user, number, false, 0), List.of());
+    }
+
+    @Test
+    void logoutsSurviveFaults() {
+        TableSimulation.of((process, context) -> {
+                    Logouts logouts = Logouts.open(process.peers, process.roster, process.files, process.worker());
+                    return new TableSimulation.Replica(
+                            number -> logouts.add(session(number)),
+                            number -> logouts.contains(session(number)),
+                            () -> IntStream.range(0, 100)
+                                    .mapToObj(number -> logouts.contains(session(number)))
+                                    .toList());
+                })
+                .withoutReadiness()
+                .run();
+    }
+
+    @Test
+    void aFloodOfLogoutsTakesNoMoreRoomAndRevivesNoCookie() {
+        List<Logouts.Ended> flood = IntStream.range(0, 1_000)
+                .mapToObj(number -> new Logouts.Ended(number / 50, "id " + number))
+                .toList();
+
+        Logouts.Bucket bucket = flood.stream()
+                .map(session -> new Logouts.Bucket("1", List.of(session)))
+                .reduce(Logouts.Bucket::merge)
+                .orElseThrow();
+
+        assertThat(bucket.sessions()).hasSize(Logouts.SESSIONS_PER_BUCKET);
+        assertThat(flood).allMatch(bucket::rejects);
+        assertThat(bucket.rejects(new Logouts.Ended(20, "new"))).isFalse();
+    }
+}
