@@ -18,7 +18,7 @@ public final class ErrorWindow {
      */
     static final int LEAST = 5;
 
-    /** The number of counted errors that takes at least ten clients. */
+    /** Each client counts for at most two errors, so reaching this number requires at least ten clients. */
     private static final int WIDESPREAD = 20;
 
     private static final int IPV6_NETWORK_BYTES = 8;
@@ -76,7 +76,7 @@ public final class ErrorWindow {
         return hash * 0x9E37_79B9 >>> 27;
     }
 
-    /** Returns whether so many clients saw errors in the latest window that the errors were hardly provoked. */
+    /** Returns whether so many clients saw errors in the latest window that an attack is an unlikely cause. */
     public boolean isWidespread() {
         return counted() >= WIDESPREAD;
     }
