@@ -1,5 +1,10 @@
 package io.scrimplb.app.access.auth.oidc;
 
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
 import io.scrimplb.app.core.peers.MapStorage;
 import io.scrimplb.app.core.peers.Peers;
 import io.scrimplb.app.core.peers.ReplicatedTable;
@@ -12,47 +17,62 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.Stream;
 
 /**
  * Remembers the sessions that were ended by a logout, so that every load balancer rejects copies of their cookies.
  * Thread-safe; lookups take no lock.
  *
- * <p>Users are hashed into a fixed number of buckets, each of which lists its newest ended sessions. A full bucket also
- * rejects all sessions that are older than the listed sessions. A flood of logouts therefore cannot grow the table or
- * revive a cookie. At worst, it makes the users of one bucket log in again.
+ * <p>Users are hashed into a fixed number of buckets, each of which lists its newest ended sessions. When a user's share
+ * of a bucket is full, that user's older sessions are rejected too. When the whole bucket is full, which takes at least
+ * eight accounts, the same applies to all its users. A flood of logouts therefore cannot grow the table or revive a cookie.
  */
 public final class Logouts implements AutoCloseable {
-    /** With 50 bytes per session, the file stays below 2 MB. */
-    private static final int BUCKETS = 2_048;
+    /** With 80 bytes per session, the file stays below 3 MB. */
+    private static final int BUCKETS = 256;
 
-    static final int SESSIONS_PER_BUCKET = 16;
+    static final int SESSIONS_PER_BUCKET = 128;
+    static final int SESSIONS_PER_USER = 16;
 
     /** How long a logout waits for the other load balancers. A load balancer that misses it fetches it later. */
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
     /** @param created the session's creation time in seconds since the epoch */
-    record Ended(long created, String id) {}
+    record Ended(long account, long created, String id) {}
 
     /** @param sessions newest first */
     record Bucket(String key, List<Ended> sessions) {
         Bucket merge(Bucket other) {
-            return new Bucket(
-                    key,
-                    Stream.concat(sessions.stream(), other.sessions.stream())
-                            .distinct()
-                            .sorted(Comparator.comparingLong(Ended::created)
-                                    .reversed()
-                                    .thenComparing(Ended::id))
-                            .limit(SESSIONS_PER_BUCKET)
-                            .toList());
+            Set<Ended> all = new TreeSet<>(
+                    Comparator.comparingLong(Ended::created).reversed().thenComparing(Ended::id));
+            all.addAll(sessions);
+            all.addAll(other.sessions);
+            Map<Long, Integer> counts = new HashMap<>();
+            List<Ended> kept = new ArrayList<>();
+            for (Ended session : all) {
+                if (kept.size() < SESSIONS_PER_BUCKET
+                        && counts.merge(session.account(), 1, Integer::sum) <= SESSIONS_PER_USER) {
+                    kept.add(session);
+                }
+            }
+            return new Bucket(key, List.copyOf(kept));
         }
 
         boolean rejects(Ended session) {
-            return sessions.contains(session)
-                    || (sessions.size() >= SESSIONS_PER_BUCKET
-                            && session.created()
-                                    <= sessions.get(sessions.size() - 1).created());
+            int newer = 0;
+            int newerOfUser = 0;
+            for (Ended listed : sessions) {
+                if (listed.created() < session.created()) {
+                    break;
+                }
+                if (listed.equals(session)) {
+                    return true;
+                }
+                newer++;
+                if (listed.account() == session.account()) {
+                    newerOfUser++;
+                }
+            }
+            return newer >= SESSIONS_PER_BUCKET || newerOfUser >= SESSIONS_PER_USER;
         }
     }
 
@@ -88,11 +108,11 @@ public final class Logouts implements AutoCloseable {
     }
 
     private static String keyOf(Sessions.Known known) {
-        return Integer.toString(Math.floorMod(known.session().user().subject().hashCode(), BUCKETS));
+        return Integer.toString(Math.floorMod(known.account(), BUCKETS));
     }
 
     private static Ended ended(Sessions.Known known) {
-        return new Ended(known.session().created(), known.id());
+        return new Ended(known.account(), known.session().created(), known.id());
     }
 
     @Override

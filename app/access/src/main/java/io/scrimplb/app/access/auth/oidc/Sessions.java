@@ -1,5 +1,7 @@
 package io.scrimplb.app.access.auth.oidc;
 
+import java.nio.ByteBuffer;
+import io.scrimplb.app.core.certificates.JdkCrypto;
 import io.scrimplb.app.model.application.LoginConfig;
 import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.proxy.http.HeaderEdit;
@@ -43,9 +45,10 @@ public final class Sessions {
 
     /**
      * @param id the cookie's nonce, which cannot be changed without invalidating the cookie
+     * @param account a cryptographic hash of the login's name and the user's subject
      * @param headers the header edits that pass the user's identity to the application
      */
-    public record Known(String id, Session session, List<HeaderEdit> headers) {}
+    public record Known(String id, long account, Session session, List<HeaderEdit> headers) {}
 
     private record Entry(String cookie, String host, boolean secure, Known known) {}
 
@@ -150,7 +153,9 @@ public final class Sessions {
         if (session == null) {
             return null;
         }
-        Known known = new Known(cookie.substring(0, NONCE_CHARS), session, headers(session.user()));
+        byte[] identity = (login.name() + "\n" + session.user().subject()).getBytes(StandardCharsets.UTF_8);
+        long account = ByteBuffer.wrap(JdkCrypto.sha256(identity)).getLong();
+        Known known = new Known(cookie.substring(0, NONCE_CHARS), account, session, headers(session.user()));
         present.entries()
                 .set(
                         slot ^ ThreadLocalRandom.current().nextInt(2),

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 final class LogoutsHistoryTest {
     private static Sessions.Known session(int number) {
         User user = new User("user " + number % 3, "", "", List.of());
-        return new Sessions.Known("id " + number, new Session(user, number, false, 0), List.of());
+        return new Sessions.Known("id " + number, number % 3, new Session(user, number, false, 0), List.of());
     }
 
     @Test
@@ -31,7 +31,7 @@ final class LogoutsHistoryTest {
     @Test
     void aFloodOfLogoutsTakesNoMoreRoomAndRevivesNoCookie() {
         List<Logouts.Ended> flood = IntStream.range(0, 1_000)
-                .mapToObj(number -> new Logouts.Ended(number / 50, "id " + number))
+                .mapToObj(number -> new Logouts.Ended(number % 20, number / 50, "id " + number))
                 .toList();
 
         Logouts.Bucket bucket = flood.stream()
@@ -41,6 +41,22 @@ final class LogoutsHistoryTest {
 
         assertThat(bucket.sessions()).hasSize(Logouts.SESSIONS_PER_BUCKET);
         assertThat(flood).allMatch(bucket::rejects);
-        assertThat(bucket.rejects(new Logouts.Ended(20, "new"))).isFalse();
+        assertThat(bucket.rejects(new Logouts.Ended(0, 20, "new"))).isFalse();
+    }
+
+    @Test
+    void aFloodOfLogoutsByOneUserEndsNoSessionOfAnotherUser() {
+        List<Logouts.Ended> flood = IntStream.range(0, 1_000)
+                .mapToObj(number -> new Logouts.Ended(1, number / 50, "id " + number))
+                .toList();
+
+        Logouts.Bucket bucket = flood.stream()
+                .map(session -> new Logouts.Bucket("1", List.of(session)))
+                .reduce(Logouts.Bucket::merge)
+                .orElseThrow();
+
+        assertThat(bucket.sessions()).hasSize(Logouts.SESSIONS_PER_USER);
+        assertThat(flood).allMatch(bucket::rejects);
+        assertThat(bucket.rejects(new Logouts.Ended(2, 0, "neighbour"))).isFalse();
     }
 }
