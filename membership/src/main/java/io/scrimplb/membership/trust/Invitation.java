@@ -110,6 +110,11 @@ public final class Invitation {
         return key.id();
     }
 
+    /** Returns whether this invitation was created by a load balancer that was using the given secret. */
+    public boolean wasCreatedWith(ClusterSecret secret) {
+        return authority.key().equals(secret.authority().key());
+    }
+
     public List<Seed> addresses() {
         return addresses;
     }

@@ -24,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag(Part.NETWORK)
 class InvitationIT {
     private static final int CLUSTER_PORT = 9999;
+    private static final String ALLOW_RULE = "{\"filters\": [{\"allow\": [\"10.0.0.0/8\"]}]}";
 
     @RegisterExtension
     final Rig rig = new Rig();
@@ -148,8 +149,8 @@ class InvitationIT {
         fabric.server("lb2", 2);
         start("lb1", "lb").awaitLog("load balancer ready");
         start("lb2", "lb").awaitLog("load balancer ready");
-        saveDocument("lb1", "present");
-        saveDocument("lb2", "former");
+        saveDocument("lb1", "applications/present", ALLOW_RULE);
+        saveDocument("lb2", "applications/former", "{}");
 
         for (String name : List.of("moved", "invited-again")) {
             stop("lb2 lb");
@@ -166,10 +167,27 @@ class InvitationIT {
         }
     }
 
-    private void saveDocument(String host, String application) throws Exception {
+    @Test
+    void aLoadBalancerDoesNotDropAccessRulesByJoiningAnotherCluster() throws Exception {
+        fabric.server("lb2", 2);
+        start("lb1", "lb").awaitLog("load balancer ready");
+        start("lb2", "lb").awaitLog("load balancer ready");
+        saveDocument("lb2", "applications/private", ALLOW_RULE);
+        saveDocument("lb2", "defaults/applications", ALLOW_RULE);
+        stop("lb2 lb");
+        String invitation = invite("lb1", "moved", "--role", "lb");
+
+        assertThat(refusal("lb2", "lb", "--join", invitation))
+                .contains("access rules in applications/private, defaults/applications");
+
+        Files.move(directory.resolve("lb2/shared-configuration"), directory.resolve("renamed"));
+        start("lb2", "lb", "--join", invitation).awaitLog("load balancer ready");
+    }
+
+    private void saveDocument(String host, String key, String content) throws Exception {
         String socket = directory.resolve(host).resolve("admin-lb/socket").toString();
-        String url = "localhost/api/v1/config/applications/" + application;
-        fabric.output(host, "curl", "-fsS", "--unix-socket", socket, "-X", "PUT", "--json", "{}", url);
+        String url = "localhost/api/v1/config/" + key;
+        fabric.output(host, "curl", "-fsS", "--unix-socket", socket, "-X", "PUT", "--json", content, url);
     }
 
     @Test

@@ -86,6 +86,21 @@ public final class ClusterBootstrap {
         return loaded.isSet(PROVIDER) || hasRunOpen(loaded, saved) ? loaded : with(loaded, generate(config, directory));
     }
 
+    /**
+     * Returns whether a load balancer is about to redeem an invitation that is not known to come from its present
+     * cluster. Redeeming it may set the shared configuration aside.
+     */
+    public static boolean mayChangeCluster(ScrimpConfig config) throws StartException {
+        Invitation invitation = config.cluster().invitation().orElse(null);
+        if (invitation == null) {
+            return false;
+        }
+        List<SavedCredential> saved = SavedCredential.readAll(
+                SavedCredential.directory(config.loadBalancer().tls().statePath(), Role.LOAD_BALANCER));
+        return saved.stream().noneMatch(one -> one.origin().equals(invitation.id()))
+                && (saved.isEmpty() || saved.get(0).secrets().stream().noneMatch(invitation::wasCreatedWith));
+    }
+
     /** Returns the secret used to sign new tokens on this machine, or empty if there is none. */
     public static Optional<ClusterSecret> presentSecret(ScrimpConfig config) throws StartException {
         return config.cluster().secret().isPresent()
@@ -286,8 +301,8 @@ public final class ClusterBootstrap {
             Path kept = Path.of(documents.path() + ".before-" + Instant.now().getEpochSecond());
             Files.move(documents.path(), kept);
             log.warn(
-                    "this load balancer has joined another cluster, so its former shared configuration, including any"
-                            + " access rules in it, no longer applies; the files were moved to {}",
+                    "this load balancer has joined another cluster, so its former shared configuration"
+                            + " no longer applies; the files were moved to {}",
                     kept);
         }
     }

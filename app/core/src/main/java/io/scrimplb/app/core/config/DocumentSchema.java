@@ -27,11 +27,11 @@ import java.util.List;
 import java.util.Map;
 
 /** Defines the keys of the shared configuration documents. Most keys are the same as in the configuration file. */
-final class DocumentSchema {
-    static final String APPLICATIONS = "applications";
+public final class DocumentSchema {
+    public static final String APPLICATIONS = "applications";
     static final String MEMBERS = "members";
     static final String STATIC_BACKENDS = "static-backends";
-    static final String DEFAULTS = "defaults";
+    public static final String DEFAULTS = "defaults";
 
     private static final ScalarType<Instant> TIME = new ScalarType<>("time", text -> {
         try {

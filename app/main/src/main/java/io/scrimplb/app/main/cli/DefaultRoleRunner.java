@@ -4,18 +4,27 @@ import io.scrimplb.app.core.cli.CommandFailure;
 import io.scrimplb.app.core.cli.ExitCode;
 import io.scrimplb.app.core.cli.RoleRunner;
 import io.scrimplb.app.core.cluster.ClusterBootstrap;
+import io.scrimplb.app.core.config.DocumentSchema;
 import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.core.process.StartException;
 import io.scrimplb.app.core.process.handover.ServiceManager;
 import io.scrimplb.app.core.process.jvm.MemorySaver;
 import io.scrimplb.app.core.process.state.StateDirectory;
+import io.scrimplb.app.core.store.Configuration;
+import io.scrimplb.app.core.store.DocumentKey;
+import io.scrimplb.app.core.store.embedded.EmbeddedFiles;
 import io.scrimplb.app.main.backend.Backend;
 import io.scrimplb.app.main.demo.Demo;
 import io.scrimplb.app.main.runtime.LoadBalancerProcess;
 import io.scrimplb.app.main.runtime.SignalLoop;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.jgroups.JGroupsMembership;
+import io.scrimplb.seed.io.IoErrorText;
+import java.io.IOException;
 import java.io.PrintWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 
@@ -62,6 +71,9 @@ final class DefaultRoleRunner implements RoleRunner {
 
     private static int run(LoadedConfig config, Role role, Member member) {
         try {
+            if (role == Role.LOAD_BALANCER && ClusterBootstrap.mayChangeCluster(config.config())) {
+                requireNoSharedSettings(config.config().loadBalancer().tls().statePath());
+            }
             // This call may wait for a load balancer. Make it before installing our signal handlers, so that Ctrl-C can
             // interrupt the wait.
             LoadedConfig complete = ClusterBootstrap.complete(config, role);
@@ -79,6 +91,38 @@ final class DefaultRoleRunner implements RoleRunner {
             return ExitCode.OK;
         } catch (StartException e) {
             throw CommandFailure.of(e);
+        }
+    }
+
+    /**
+     * A load balancer that joins another cluster keeps its applications but leaves its shared configuration behind. Many
+     * kinds of settings can restrict access, so none of them may be dropped without the operator's decision.
+     */
+    private static void requireNoSharedSettings(Path state) throws StartException {
+        Path directory = state.resolve(StateDirectory.SHARED_CONFIGURATION);
+        if (!Files.exists(directory)) {
+            return;
+        }
+        try (var files = new EmbeddedFiles(new StateDirectory(state))) {
+            Configuration shared = files.current();
+            var defaults = new DocumentKey(DocumentSchema.DEFAULTS, DocumentSchema.APPLICATIONS);
+            List<String> settings = shared.documents().keySet().stream()
+                    .filter(key -> key.kind().equals(DocumentSchema.APPLICATIONS) || key.equals(defaults))
+                    .filter(key -> !shared.content(key).orElse("{}").equals("{}"))
+                    .map(DocumentKey::toString)
+                    .toList();
+            if (!settings.isEmpty()) {
+                throw new StartException(
+                        StartException.Kind.CONFIGURATION,
+                        "the invitation was not used, because joining another cluster would drop the settings and"
+                                + " access rules in " + String.join(", ", settings) + "; copy those that you need"
+                                + " into the applications' own definitions, then delete these documents or rename "
+                                + directory + ", and join again");
+            }
+        } catch (IOException e) {
+            throw new StartException(
+                    StartException.Kind.CONFIGURATION,
+                    "the invitation was not used, because " + directory + " cannot be read: " + IoErrorText.text(e));
         }
     }
 

@@ -1,10 +1,5 @@
 package io.scrimplb.app.access.auth.oidc;
 
-import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.Map;
-import java.util.Set;
-import java.util.TreeSet;
 import io.scrimplb.app.core.peers.MapStorage;
 import io.scrimplb.app.core.peers.Peers;
 import io.scrimplb.app.core.peers.ReplicatedTable;
@@ -14,8 +9,13 @@ import io.scrimplb.app.core.peers.TableDefinition;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.core.process.state.SavedStates;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 
 /**

@@ -1,10 +1,10 @@
 package io.scrimplb.app.access.auth.oidc;
 
-import java.nio.ByteBuffer;
 import io.scrimplb.app.core.certificates.JdkCrypto;
 import io.scrimplb.app.model.application.LoginConfig;
 import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.proxy.http.HeaderEdit;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.time.Clock;
