@@ -138,8 +138,9 @@ public final class RequestFacts {
         String type = head.firstValue("content-type");
         String target = RequestPath.encodeNonAscii(head.text(head.pathStart, head.targetEnd));
         if (target.startsWith("/") && !head.upgrade && (type == null || !type.startsWith("application/grpc"))) {
-            // Without the dot segment, a client would read the start of such a path as a host name.
-            retryLocation = target.startsWith("//") || target.startsWith("/\\") ? "/." + target : target;
+            // Name only the last segment, because a proxy in front of this one may have removed a prefix of the path.
+            int query = target.indexOf('?');
+            retryLocation = "." + target.substring(target.lastIndexOf('/', query < 0 ? target.length() : query));
         }
     }
 

@@ -287,11 +287,33 @@ class HoldTest {
 
         RawResponse response = client.response();
         assertThat(response.status()).isEqualTo(307);
-        assertThat(response.head().all("Location")).containsExactly("/a?b=c");
+        assertThat(response.head().all("Location")).containsExactly("./a?b=c");
         assertThat(response.head().all("Connection")).containsExactly("close");
         assertThat(browser.next(H2Frame.GOAWAY, 0).errorCode()).isEqualTo(H2Frame.NO_ERROR);
         assertThat(browser.response(stream).status()).isEqualTo(307);
-        assertThat(get("//other.test/").head().all("Location")).containsExactly("/.//other.test/");
+        assertThat(get("//other.test/").head().all("Location")).containsExactly("./");
+        assertThat(get("/a/b?c=/d").head().all("Location")).containsExactly("./b?c=/d");
+    }
+
+    @Test
+    void aRedirectedRequestCannotReturnToTheReplacedProxy() throws Exception {
+        proxy.start(SpecBuilder.webTo(a.address()));
+        RawClient pooled = proxy.client();
+        assertThat(pooled.get("a.test", "/").text()).isEqualTo("a");
+        hold(a.address(), Hold.SLEEPING);
+        RawClient client = proxy.client().head("GET / HTTP/1.1", "Host: a.test");
+        until(() -> usage(a.address()).waiting() == 1);
+
+        proxy.server().markReplaced();
+        CompletableFuture<Boolean> drained =
+                CompletableFuture.supplyAsync(() -> proxy.server().drain(Duration.ofMillis(PATIENCE_MILLIS), false));
+
+        assertThat(client.response().status()).isEqualTo(307);
+        assertThat(proxy.server().boundListeners()).isEmpty();
+        assertThat(pooled.closedWithin(Duration.ofMillis(100))).isTrue();
+        client.close();
+        pooled.close();
+        assertThat(drained.get()).isTrue();
     }
 
     @Test

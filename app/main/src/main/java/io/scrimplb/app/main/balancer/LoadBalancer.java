@@ -180,10 +180,11 @@ public final class LoadBalancer implements RunningRole {
         if (features.isReleased()) {
             proxy.markReplaced();
             core.extensions().forEach(BalancerExtension::replaced);
+        } else {
+            // Stop holding requests for applications that are being deployed or woken up. We have left the cluster, so
+            // we would never learn when they are ready.
+            proxy.members().abandonHolds();
         }
-        // Stop holding requests for applications that are being deployed or woken up. We have left the cluster, so we
-        // would never learn when they are ready.
-        proxy.members().abandonHolds();
         Duration limit = core.drainTime();
         log.info("draining: {} in flight, waiting up to {} s", proxy.activeExchanges(), limit.toSeconds());
         long start = System.nanoTime();
