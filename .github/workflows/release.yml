@@ -13,6 +13,8 @@ jobs:
   settings:
     runs-on: ubuntu-24.04
     timeout-minutes: 5
+    # The signing key is a secret of this environment, which only release tags may use.
+    environment: github-pages
     permissions:
       contents: read
       pages: read

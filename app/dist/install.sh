@@ -34,7 +34,7 @@ refuse() { fail "$* Nothing was installed."; }
 have() { command -v "$1" >/dev/null; }
 
 # is_older VERSION OTHER_VERSION: a pre-release such as 1.1.0-rc1 is older than 1.1.0.
-is_older() { ! printf '%s\n' "$2" "$1" | tr - '~' | sort -C -V; }
+is_older() { ! printf '%s\n' "$2" "$1" | tr - '~' | sort -c -V 2>/dev/null; }
 
 # The files of an earlier release also have valid signatures, but may lack security fixes.
 require_current() { ! is_older "$1" "$version" || refuse "$site offers version $1, but $version or newer was expected."; }
