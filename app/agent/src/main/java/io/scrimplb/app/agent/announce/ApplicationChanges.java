@@ -437,6 +437,7 @@ public final class ApplicationChanges implements MembershipEvents {
         List<String> notes = new ArrayList<>(served.notes());
         notes.addAll(further);
         notes.addAll(announcer.silent(name));
+        announcer.drains().reports().drainReminder(name).ifPresent(notes::add);
         return new Placement(served.number(), served.state(), served.urls(), notes);
     }
 

@@ -4,9 +4,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import io.scrimplb.app.agent.catalogue.AgentProblem;
-import io.scrimplb.app.core.config.AllowedDirs;
 import io.scrimplb.app.core.config.ApplicationDirectories;
-import io.scrimplb.app.core.config.ApplicationDirectory;
 import io.scrimplb.app.core.config.ApplicationFile;
 import io.scrimplb.app.core.config.ApplicationFlag;
 import io.scrimplb.app.core.config.BackendConfig;
@@ -70,13 +68,8 @@ final class ApplicationFiles implements ApplicationSource {
         this.common = common;
         this.configured = configured;
         this.state = state;
-        this.own = state.map(files -> new DirectoryApplications(
-                new ApplicationDirectory(
-                        files.path(ApplicationDirectories.PRIVATE_NAME),
-                        AllowedDirs.unrestricted(backend.allowedDirs()),
-                        backend.allowedUnits()),
-                state,
-                worker));
+        this.own = state.map(files ->
+                new DirectoryApplications(ApplicationDirectories.privateDirectory(files, backend), state, worker));
     }
 
     @Override

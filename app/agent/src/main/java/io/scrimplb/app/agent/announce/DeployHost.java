@@ -81,6 +81,11 @@ record DeployHost(
     }
 
     @Override
+    public Optional<String> drainReminder(String application) {
+        return announcer.drains().reports().drainReminder(application);
+    }
+
+    @Override
     public FleetUsage usage(String application) {
         return announcer.drains().tracker().usage(application);
     }

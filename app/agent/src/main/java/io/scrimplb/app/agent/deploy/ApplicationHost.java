@@ -46,6 +46,9 @@ public interface ApplicationHost {
      */
     FleetUsage usage(String application);
 
+    /** Returns a reminder if {@code scrimp drain} has taken the application out of service. */
+    Optional<String> drainReminder(String application);
+
     /**
      * Runs one health check against the endpoint. For the meaning of {@code strict}, see {@link
      * io.scrimplb.app.routing.health.ApplicationChecks#checkOnce}.

@@ -157,6 +157,7 @@ public final class Deploys implements Feature, MembershipEvents {
             for (String affected : deploy.applications()) {
                 checkNotDeploying(affected);
             }
+            host.drainReminder(application).ifPresent(deploy.progress()::warn);
             deploy.progress().renew(now);
             return run(deploy).status();
         });

@@ -207,7 +207,11 @@ final class RestartDeploy implements Deploy {
         if (known || progress.hasTaken(ANSWER, nowNanos)) {
             progress.end(
                     interrupted ? State.FAILED : State.DONE,
-                    (interrupted ? "the deploy was interrupted; " : "") + name + " is healthy and serving again");
+                    (interrupted ? "the deploy was interrupted; " : "")
+                            + name
+                            + (host.drainReminder(name).isEmpty()
+                                    ? " is healthy and serving again"
+                                    : " is healthy, but still drained"));
         }
     }
 }

@@ -147,6 +147,11 @@ final class SimulatedHost implements ApplicationHost, Service {
     }
 
     @Override
+    public Optional<String> drainReminder(String application) {
+        return Optional.empty();
+    }
+
+    @Override
     public FleetUsage usage(String application) {
         List<FleetUsage.Answer> known = new ArrayList<>();
         List<String> unanswered = new ArrayList<>();

@@ -1,6 +1,7 @@
 package io.scrimplb.app.core.config;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.core.process.state.SavedStates;
 import io.scrimplb.app.model.application.ApplicationVersion;
 import io.scrimplb.app.model.schema.DocumentEditor.UneditableException;
 import java.io.IOException;
@@ -16,6 +17,12 @@ import java.util.Optional;
 public record ApplicationDirectories(Optional<ApplicationDirectory> common, Optional<ApplicationDirectory> own) {
     /** The name of the private directory. */
     public static final String PRIVATE_NAME = "apps.d";
+
+    /** Returns the private directory of the process that owns {@code files}. */
+    public static ApplicationDirectory privateDirectory(SavedStates files, BackendConfig backend) {
+        return new ApplicationDirectory(
+                files.path(PRIVATE_NAME), AllowedDirs.unrestricted(backend.allowedDirs()), backend.allowedUnits());
+    }
 
     /** Searches both directories with {@link ApplicationDirectory#find}. */
     public Optional<ApplicationFile> find(String name) {

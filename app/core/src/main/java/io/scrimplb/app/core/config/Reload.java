@@ -1,8 +1,10 @@
 package io.scrimplb.app.core.config;
 
+import io.scrimplb.app.core.process.state.SavedStates;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.schema.EffectiveValue;
 import io.scrimplb.membership.Role;
+import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -71,6 +73,17 @@ public record Reload(boolean applied, List<String> errors, List<String> needRest
             log.error("not reloaded, please report this: {}", e.toString());
             return new Reload(false, List.of("internal error, please report this: " + e), List.of());
         }
+    }
+
+    /** Returns this result together with the errors of the application files in the state directory. */
+    public Reload withPrivateFiles(SavedStates files, LoadedConfig loaded) {
+        List<String> all = new ArrayList<>(errors);
+        ApplicationDirectory directory =
+                ApplicationDirectories.privateDirectory(files, loaded.config().backend());
+        if (Files.exists(directory.path())) {
+            all.addAll(lines(directory.read().problems()));
+        }
+        return new Reload(applied, all, needRestart);
     }
 
     private static List<String> lines(List<Problem> problems) {

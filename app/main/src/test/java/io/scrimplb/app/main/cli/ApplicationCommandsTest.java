@@ -433,6 +433,32 @@ class ApplicationCommandsTest {
     }
 
     @Test
+    void reloadReportsAnInvalidFileInThePrivateDirectory() throws Exception {
+        Files.delete(apps);
+        assertThat(scrimp("add", "wiki=" + wiki + ",b.test")).startsWith("0 ");
+        Files.createDirectory(apps);
+        assertThat(scrimp("reload")).isEqualTo("0 reloaded");
+
+        Files.writeString(directory.resolve("state/cluster/apps.d/wiki.yaml"), "domains: [");
+
+        assertThat(scrimp("reload")).startsWith("3 ").contains("wiki.yaml", "not valid YAML");
+    }
+
+    @Test
+    void addAndDeploySayThatAnApplicationIsStillDrained() throws Exception {
+        String advice = "'scrimp drain wiki --undo'";
+        assertThat(scrimp("drain")).startsWith("0 ");
+
+        assertThat(scrimp("add", "wiki=" + wiki + ",b.test")).startsWith("0 ").contains(advice);
+        assertThat(run(new String[] {"-c", file.toString(), "--", "true"}, "deploy", "wiki"))
+                .startsWith("0 ")
+                .contains(advice, "still drained");
+
+        assertThat(scrimp("drain", "wiki", "--undo")).startsWith("0 ");
+        assertThat(scrimp("add", "wiki=" + wiki + ",b.test")).startsWith("0 ").doesNotContain(advice);
+    }
+
+    @Test
     void theListOfAnEarlierVersionBecomesFiles() throws Exception {
         balancer.close();
         Path list = Files.writeString(

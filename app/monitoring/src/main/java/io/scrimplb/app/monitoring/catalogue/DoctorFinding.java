@@ -195,7 +195,7 @@ public enum DoctorFinding implements ProblemCode {
     CERTIFICATE_FILES_VALID(passed("certificates", "The certificate files are readable and valid.")),
     CERTIFICATE_FILE_ERROR(error("certificates", "A certificate file cannot be used", "{error}.", "")),
     CERTIFICATE_FILE_WARNING(warning("certificates", "A certificate file needs attention", "{warning}.", "")),
-    NO_DOMAINS(passed("dns", "No application has a domain.")),
+    NO_DOMAINS(passed("dns", "No application has a domain that needs a DNS record.")),
     DNS_CORRECT(passed("dns", "DNS points to a load balancer for {domains}.")),
     DNS_RECORD_MISSING(warning(
             "dns",

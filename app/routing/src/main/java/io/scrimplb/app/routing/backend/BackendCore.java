@@ -142,7 +142,8 @@ public final class BackendCore {
 
     /** Reads the configuration file again, and applies only its applications. */
     public synchronized Reload reload() {
-        return watch.reload(applications()::reload);
+        Reload result = watch.reload(applications()::reload);
+        return files.map(own -> result.withPrivateFiles(own, loaded)).orElse(result);
     }
 
     /** Returns the backend's applications. Available after all modules have added their features. */

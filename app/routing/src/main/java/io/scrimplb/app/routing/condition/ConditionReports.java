@@ -213,6 +213,15 @@ public final class ConditionReports {
                 : Optional.of(RoutingProblem.APPLICATIONS_DRAINED.of(names()).withSince(drainedSince));
     }
 
+    /** Returns a reminder for a user who changes a drained application, or empty if the application is in service. */
+    public synchronized Optional<String> drainReminder(String application) {
+        return allDrained || drained.contains(application)
+                ? Optional.of(application
+                        + " is drained, and receives no requests on this machine until you run 'scrimp drain "
+                        + application + " --undo'")
+                : Optional.empty();
+    }
+
     /** Reports that the backend is about to leave the cluster. */
     public synchronized void leave() {
         leaving = true;
