@@ -1,5 +1,6 @@
 package io.scrimplb.membership;
 
+import java.util.Set;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
@@ -16,6 +17,8 @@ import org.jspecify.annotations.Nullable;
  * @param complete whether no application was omitted because of an error. If true, any application missing since the
  *     previous announcement was removed deliberately
  * @param programVersion the Scrimp LB version reported by the backend; empty if unknown
+ * @param drained the names of the drained applications. A {@link BackendCondition} reports them too, but it arrives
+ *     separately, and is neither relayed nor saved
  */
 public record Announcement(
         long revision,
@@ -24,7 +27,8 @@ public record Announcement(
         boolean leaving,
         TunnelMode tunnel,
         boolean complete,
-        String programVersion) {
+        String programVersion,
+ Set<String> drained) {
     /** The announcement of a backend that has no applications. */
     public static final Announcement NONE = new Announcement(0, null, List.of());
 
@@ -54,11 +58,12 @@ public record Announcement(
             boolean leaving,
             TunnelMode tunnel,
             boolean complete) {
-        this(revision, advertiseAddress, applications, leaving, tunnel, complete, "");
+        this(revision, advertiseAddress, applications, leaving, tunnel, complete, "", Set.of());
     }
 
     public Announcement {
         applications = List.copyOf(applications);
+ drained = Set.copyOf(drained);
     }
 
     /**
@@ -69,7 +74,7 @@ public record Announcement(
      */
     public Announcement via(@Nullable String address, List<Application> same, TunnelMode mode) {
         return new Announcement(
-                revision, address, same, leaving, mode, complete && same.size() == applications.size(), programVersion);
+                revision, address, same, leaving, mode, complete && same.size() == applications.size(), programVersion, drained);
     }
 
     /**
@@ -93,11 +98,16 @@ public record Announcement(
     public Announcement plus(List<Application> more) {
         List<Application> all =
                 Stream.concat(applications.stream(), more.stream()).toList();
-        return new Announcement(revision, advertiseAddress, all, leaving, tunnel, complete, programVersion);
+        return new Announcement(revision, advertiseAddress, all, leaving, tunnel, complete, programVersion, drained);
     }
 
     /** Returns a copy with the given program version. */
     public Announcement by(String version) {
-        return new Announcement(revision, advertiseAddress, applications, leaving, tunnel, complete, version);
+        return new Announcement(revision, advertiseAddress, applications, leaving, tunnel, complete, version, drained);
+    }
+
+    /** Returns a copy in which the named applications are drained. */
+    public Announcement withDrained(Set<String> names) {
+        return new Announcement(revision, advertiseAddress, applications, leaving, tunnel, complete, programVersion, names);
     }
 }

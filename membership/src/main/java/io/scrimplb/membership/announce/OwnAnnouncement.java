@@ -94,9 +94,10 @@ public final class OwnAnnouncement {
                 requested.leaving(),
                 requested.tunnel(),
                 requested.complete() && good.size() == requested.applications().size(),
-                requested.programVersion());
+                requested.programVersion(), requested.drained());
         boolean same = current.applications().equals(next.applications())
-                && current.leaving() == next.leaving()
+                && current.drained().equals(next.drained())
+&& current.leaving() == next.leaving()
                 && current.tunnel() == next.tunnel()
                 && Objects.equals(current.advertiseAddress(), next.advertiseAddress());
         if (same && requested.revision() <= current.revision()) {

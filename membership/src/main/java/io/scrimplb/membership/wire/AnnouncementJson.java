@@ -26,6 +26,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The JSON form of an {@link Announcement}, used in messages and on disk. The applications are kept as raw JSON trees
  * and converted one by one, so that an invalid application can be skipped without rejecting the others.
+ *
+ * @param drained one character per application, which is 1 if it is drained; empty if none is. A list of names might not
+ *     fit into a full announcement
  */
 record AnnouncementJson(
         long revision,
@@ -34,6 +37,7 @@ record AnnouncementJson(
         @JsonInclude(NON_DEFAULT) String program,
         @JsonInclude(NON_DEFAULT) boolean complete,
         @JsonInclude(NON_DEFAULT) String tunnel,
+@JsonInclude(NON_DEFAULT) String drained,
         @JsonProperty(required = true) List<JsonNode> applications) {
     private static final Pattern PROGRAM_VERSION =
             Pattern.compile("[\\w.+-]{1," + WireLimits.PROGRAM_VERSION_CHARS + "}");
@@ -45,7 +49,9 @@ record AnnouncementJson(
 
     static AnnouncementJson of(Announcement announcement) {
         List<JsonNode> applications = new ArrayList<>();
-        for (Application application : announcement.applications()) {
+StringBuilder drained = new StringBuilder();
+for (Application application : announcement.applications()) {
+drained.append(announcement.drained().contains(application.name()) ? '1' : '0');
             applications.add(ApplicationJson.BINDING.toTree(application));
         }
         return new AnnouncementJson(
@@ -57,6 +63,7 @@ record AnnouncementJson(
                 announcement.tunnel() == TunnelMode.OFF
                         ? ""
                         : announcement.tunnel().name().toLowerCase(Locale.ROOT),
+announcement.drained().isEmpty() ? "" : drained.toString(),
                 applications);
     }
 
@@ -89,14 +96,15 @@ record AnnouncementJson(
                 applications.size() <= WireLimits.APPLICATIONS,
                 "it has " + applications.size() + " applications, more than " + WireLimits.APPLICATIONS);
         List<String> problems = new ArrayList<>();
-        List<Application> valid = validApplications(problems);
+        Set<String> drainedNames = new HashSet<>();
+List<Application> valid = validApplications(problems, drainedNames);
         int refused = applications.size() - valid.size();
         Announcement announcement = new Announcement(
-                revision, advertiseAddress, valid, leaving, tunnelMode(), complete && refused == 0, program);
+                revision, advertiseAddress, valid, leaving, tunnelMode(), complete && refused == 0, program, drainedNames);
         return new DecodedMessage.Understood(wrapping.apply(announcement), refused, problems);
     }
 
-    private List<Application> validApplications(List<String> problems) {
+    private List<Application> validApplications(List<String> problems, Set<String> drainedNames) {
         List<Application> valid = new ArrayList<>(applications.size());
         Set<String> identities = new HashSet<>();
         for (int i = 0; i < applications.size(); i++) {
@@ -107,6 +115,9 @@ record AnnouncementJson(
                             "there is another application with this name and address");
                 }
                 valid.add(application);
+if (drained.startsWith("1", i)) {
+drainedNames.add(application.name());
+}
             } catch (ApplicationJson.InvalidApplication e) {
                 if (problems.size() < WireLimits.PROBLEMS) {
                     problems.add(ApplicationJson.label(applications.get(i), i) + ": " + e.getMessage());

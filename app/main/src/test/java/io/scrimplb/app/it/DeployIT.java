@@ -404,6 +404,33 @@ class DeployIT {
         Waiting.routed(listen[0], own.host(), role);
     }
 
+    @Test
+    void aRestartedLoadBalancerKnowsOfADrainBeforeTheBackendReportsIt() throws Exception {
+        Site site = new Site(rig, directory);
+        Hosted own = new Hosted("shop");
+        Hosted remote = new Hosted("blog");
+        Path balancerFile = balancerFile(site, 0, own.adminPort, config -> {});
+        Path backendFile = backendFile(site, remote, "off", application -> application.put("listen-port", listen[0]));
+        start(remote.port, "backend");
+        Scrimp balancer = launch("lb", balancerFile).start();
+        Scrimp backend = launch("backend", backendFile).start();
+        Waiting.routed(listen[0], remote.host(), "backend");
+        post(remote.adminPort, "/api/v1/drain?app=blog");
+        Path saved = directory.resolve("state0/cluster/backends.json");
+        Waiting.until("the drain is saved", () -> Files.exists(saved) && Files.readString(saved).contains("drained"));
+        balancer.term();
+        balancer.awaitExit();
+        backend.term();
+        backend.awaitExit();
+
+        launch("lb", balancerFile).start().awaitLog("application blog: routed");
+
+        assertThat(HttpClientConnection.get(listen[0], remote.host(), "/").status()).isEqualTo(503);
+        launch("backend", backendFile).start().awaitLog("listening for commands");
+        post(remote.adminPort, "/api/v1/undrain");
+        Waiting.routed(listen[0], remote.host(), "backend");
+    }
+
     private static Instant loggedAt(String line) {
         return Instant.parse(line.substring(0, line.indexOf(' ')));
     }

@@ -23,6 +23,7 @@ import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Membership;
 import io.scrimplb.membership.MembershipEvents;
 import io.scrimplb.proxy.transport.Prober;
+import java.util.HashSet;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -89,6 +90,9 @@ public final class Announcer implements Feature, MembershipEvents {
     private boolean measuring;
     private List<String> logged = List.of();
     private volatile boolean leaving;
+
+    /** The drained applications in the latest condition. Guarded by the lock of {@link #conditions}. */
+    private Set<String> reportedDrained = Set.of();
 
     Announcer(
             List<ApplicationSource> sources,
@@ -321,7 +325,11 @@ public final class Announcer implements Feature, MembershipEvents {
     private synchronized void publish(Announcement next) {
         List<Application> described = new ArrayList<>();
         List<Application> located = new ArrayList<>();
-        for (Application plain : next.applications()) {
+Set<String> drained = new HashSet<>();
+for (Application plain : next.applications()) {
+if (conditions.isDrained(plain.name())) {
+drained.add(plain.name());
+}
             Application application =
                     plain.withOptions(plain.options().withDefinedIn(definedIn.getOrDefault(plain.name(), "")));
             InetAddress place =
@@ -331,13 +339,19 @@ public final class Announcer implements Feature, MembershipEvents {
         }
         List<Application> closed = offered.closed();
         audience.announce(
-                next.via(next.advertiseAddress(), described, next.tunnel()).plus(closed),
-                next.via(next.advertiseAddress(), located, next.tunnel()).plus(closed));
+                next.via(next.advertiseAddress(), described, next.tunnel()).plus(closed).withDrained(drained),
+                next.via(next.advertiseAddress(), located, next.tunnel()).plus(closed).withDrained(drained));
     }
 
     private void send(BackendCondition condition) {
         drains.asked(condition.drain());
         audience.membership().ifPresent(joined -> joined.condition(condition));
+Set<String> drained = condition.drain().isPresent() ? condition.drain().get().applications() : Set.of();
+if (!drained.equals(reportedDrained)) {
+reportedDrained = drained;
+// Use another thread, because announce() takes the two locks in the opposite order.
+hostLoad.execute(this::announce);
+}
     }
 
     /**

@@ -14,6 +14,7 @@ import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.ProxyEngine;
 import io.scrimplb.proxy.spec.ProxySpec;
 import io.scrimplb.proxy.spec.SpecProblem;
+import java.util.Set;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
@@ -98,6 +99,11 @@ record ProxyUpdater(
     public void handlesKnown(Map<String, String> handles, Map<String, String> machineNames) {
         conditions.known(handles);
         labels.setMachineNames(machineNames);
+}
+
+@Override
+public void drainsAnnounced(Map<String, Set<String>> drains) {
+conditions.drainsAnnounced(drains);
     }
 
     @Override

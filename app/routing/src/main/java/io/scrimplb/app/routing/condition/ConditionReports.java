@@ -155,6 +155,11 @@ public final class ConditionReports {
                 || drained.contains(Application.nameIn(identity));
     }
 
+    /** Returns whether an application is drained, even if it has not been announced yet. */
+    public synchronized boolean isDrained(String application) {
+        return allDrained || drained.contains(application);
+    }
+
     private boolean isHeld(String identity) {
         return holds.getOrDefault(Application.nameIn(identity), HoldMode.WATCH).holds();
     }

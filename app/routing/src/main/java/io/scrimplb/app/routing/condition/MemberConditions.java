@@ -66,6 +66,12 @@ public final class MemberConditions implements MembershipEvents, Feature {
      */
     private final Map<String, Integer> turns = new HashMap<>();
 
+    /** The drained applications in the members' announcements, by member ID. */
+    private Map<String, Set<String>> announcedDrains = Map.of();
+
+    /** The entries of {@link #announcedDrains} that no report has superseded yet. */
+    private final Map<String, Set<String>> unreportedDrains = new HashMap<>();
+
     /** IDs of the backends that the orchestrator is removing. */
     private final Set<String> retired = new HashSet<>();
 
@@ -108,6 +114,7 @@ public final class MemberConditions implements MembershipEvents, Feature {
     @Override
     public synchronized void conditionChanged(Member backend, BackendCondition condition) {
         conditions.put(backend.id(), condition);
+unreportedDrains.remove(backend.id());
         // Forward the report to the proxy. This requires the backend's handle (its unique name). If the backend is too
         // new to have a handle, known() will forward the report later.
         String handle = handles.get(backend.id());
@@ -122,8 +129,7 @@ public final class MemberConditions implements MembershipEvents, Feature {
      */
     public synchronized void retire(Member backend) {
         if (retired.add(backend.id())) {
-            BackendCondition silent = new BackendCondition(Optional.empty(), Set.of(), Optional.empty());
-            conditionChanged(backend, conditions.getOrDefault(backend.id(), silent));
+            conditionChanged(backend, conditions.getOrDefault(backend.id(), silent()));
         }
     }
 
@@ -197,6 +203,27 @@ public final class MemberConditions implements MembershipEvents, Feature {
     }
 
     /**
+     * Applies the drains in new, relayed or saved announcements until their members report again. Otherwise, a drained
+     * application would get requests between its announcement and the next report.
+     */
+    public synchronized void drainsAnnounced(Map<String, Set<String>> next) {
+        unreportedDrains.keySet().retainAll(next.keySet());
+        for (Map.Entry<String, String> member : handles.entrySet()) {
+            String id = member.getKey();
+            Set<String> drained = next.getOrDefault(id, Set.of());
+            if (!drained.equals(announcedDrains.getOrDefault(id, Set.of()))) {
+                unreportedDrains.put(id, drained);
+                passOn(id, member.getValue(), conditions.getOrDefault(id, silent()));
+            }
+        }
+        announcedDrains = next;
+    }
+
+    private static BackendCondition silent() {
+        return new BackendCondition(Optional.empty(), Set.of(), Optional.empty());
+    }
+
+    /**
      * Sets which applications have an operator-defined health check. For these applications, the backends' own health
      * reports are ignored.
      */
@@ -214,12 +241,14 @@ public final class MemberConditions implements MembershipEvents, Feature {
     }
 
     private void report(String id, String handle, BackendCondition condition, Map<String, Hold> holds) {
-        endpoints.put(
+Set<String> drained = new HashSet<>(unreportedDrains.getOrDefault(id, Set.of()));
+drained.addAll(condition.drain().map(DrainRequest::applications).orElse(Set.of()));
+endpoints.put(
                 handle,
                 new MemberReport(
                         retired.contains(id)
                                 || condition.drain().map(DrainRequest::leaving).orElse(false),
-                        condition.drain().map(DrainRequest::applications).orElse(Set.of()),
+                        drained,
                         condition.notReady().stream()
                                 .filter(identity -> !overruled.contains(Application.nameIn(identity)))
                                 .collect(Collectors.toUnmodifiableSet()),

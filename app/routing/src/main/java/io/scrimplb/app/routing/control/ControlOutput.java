@@ -5,6 +5,7 @@ import io.scrimplb.app.routing.registry.SavedBackend;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.ProxySpec;
 import io.scrimplb.proxy.spec.SpecProblem;
+import java.util.Set;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Map;
@@ -48,6 +49,9 @@ public interface ControlOutput {
      * @param machineNames maps handles to machine names
      */
     default void handlesKnown(Map<String, String> handles, Map<String, String> machineNames) {}
+
+    /** Reports the drained applications by member ID. Called between {@link #handlesKnown} and {@link #apply}. */
+    default void drainsAnnounced(Map<String, Set<String>> drains) {}
 
     /**
      * Called when the set of hosts eligible for a certificate changes. A host is eligible if it belongs to an

@@ -16,6 +16,7 @@ import io.scrimplb.membership.Role;
 import io.scrimplb.membership.TunnelMode;
 import io.scrimplb.proxy.spec.ProxySpec;
 import io.scrimplb.seed.io.IpLiteral;
+import java.util.HashMap;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Clock;
@@ -589,6 +590,18 @@ public final class Registry {
         return sources()
                 .members()
                 .collect(Collectors.toMap(known -> known.member().id(), Source::handle));
+    }
+
+    /** Returns the applications that are announced as drained, by member ID. Members that have none are omitted. */
+    public Map<String, Set<String>> announcedDrains() {
+        Map<String, Set<String>> drains = new HashMap<>();
+        for (MemberSource known : sources().members().toList()) {
+            Announcement announcement = known.announcement();
+            if (announcement != null && !announcement.drained().isEmpty()) {
+                drains.put(known.member().id(), announcement.drained());
+            }
+        }
+        return drains;
     }
 
     /** Returns the machine name of each member by handle, including backends that have recently left the cluster. */
