@@ -1,8 +1,8 @@
 package io.scrimplb.membership;
 
-import java.util.Set;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -28,7 +28,7 @@ public record Announcement(
         TunnelMode tunnel,
         boolean complete,
         String programVersion,
- Set<String> drained) {
+        Set<String> drained) {
     /** The announcement of a backend that has no applications. */
     public static final Announcement NONE = new Announcement(0, null, List.of());
 
@@ -63,7 +63,7 @@ public record Announcement(
 
     public Announcement {
         applications = List.copyOf(applications);
- drained = Set.copyOf(drained);
+        drained = Set.copyOf(drained);
     }
 
     /**
@@ -74,7 +74,14 @@ public record Announcement(
      */
     public Announcement via(@Nullable String address, List<Application> same, TunnelMode mode) {
         return new Announcement(
-                revision, address, same, leaving, mode, complete && same.size() == applications.size(), programVersion, drained);
+                revision,
+                address,
+                same,
+                leaving,
+                mode,
+                complete && same.size() == applications.size(),
+                programVersion,
+                drained);
     }
 
     /**
@@ -108,6 +115,7 @@ public record Announcement(
 
     /** Returns a copy in which the named applications are drained. */
     public Announcement withDrained(Set<String> names) {
-        return new Announcement(revision, advertiseAddress, applications, leaving, tunnel, complete, programVersion, names);
+        return new Announcement(
+                revision, advertiseAddress, applications, leaving, tunnel, complete, programVersion, names);
     }
 }

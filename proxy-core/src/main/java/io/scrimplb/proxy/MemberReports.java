@@ -115,6 +115,15 @@ public final class MemberReports {
         reports.forEach((member, report) -> apply(member, report, next));
         withdrawn.removeIf(MemberReports::hasFinished);
         withdrawn.addAll(next.removed());
+        for (Endpoint removed : next.removed()) {
+            Upstream upstream = next.upstream(removed.key().upstream());
+            if (upstream != null) {
+                boolean restarting = removed.state().health().has(EndpointFact.LEAVING)
+                        && !removed.state().health().outOfService()
+                        && loops.dialer().lacksTunnel(removed.address());
+                upstream.queue().endpointRemoved(restarting, System.nanoTime());
+            }
+        }
         applied = next;
     }
 

@@ -94,10 +94,11 @@ public final class OwnAnnouncement {
                 requested.leaving(),
                 requested.tunnel(),
                 requested.complete() && good.size() == requested.applications().size(),
-                requested.programVersion(), requested.drained());
+                requested.programVersion(),
+                requested.drained());
         boolean same = current.applications().equals(next.applications())
                 && current.drained().equals(next.drained())
-&& current.leaving() == next.leaving()
+                && current.leaving() == next.leaving()
                 && current.tunnel() == next.tunnel()
                 && Objects.equals(current.advertiseAddress(), next.advertiseAddress());
         if (same && requested.revision() <= current.revision()) {

@@ -37,7 +37,7 @@ record AnnouncementJson(
         @JsonInclude(NON_DEFAULT) String program,
         @JsonInclude(NON_DEFAULT) boolean complete,
         @JsonInclude(NON_DEFAULT) String tunnel,
-@JsonInclude(NON_DEFAULT) String drained,
+        @JsonInclude(NON_DEFAULT) String drained,
         @JsonProperty(required = true) List<JsonNode> applications) {
     private static final Pattern PROGRAM_VERSION =
             Pattern.compile("[\\w.+-]{1," + WireLimits.PROGRAM_VERSION_CHARS + "}");
@@ -49,9 +49,9 @@ record AnnouncementJson(
 
     static AnnouncementJson of(Announcement announcement) {
         List<JsonNode> applications = new ArrayList<>();
-StringBuilder drained = new StringBuilder();
-for (Application application : announcement.applications()) {
-drained.append(announcement.drained().contains(application.name()) ? '1' : '0');
+        StringBuilder drained = new StringBuilder();
+        for (Application application : announcement.applications()) {
+            drained.append(announcement.drained().contains(application.name()) ? '1' : '0');
             applications.add(ApplicationJson.BINDING.toTree(application));
         }
         return new AnnouncementJson(
@@ -63,7 +63,7 @@ drained.append(announcement.drained().contains(application.name()) ? '1' : '0');
                 announcement.tunnel() == TunnelMode.OFF
                         ? ""
                         : announcement.tunnel().name().toLowerCase(Locale.ROOT),
-announcement.drained().isEmpty() ? "" : drained.toString(),
+                announcement.drained().isEmpty() ? "" : drained.toString(),
                 applications);
     }
 
@@ -97,10 +97,17 @@ announcement.drained().isEmpty() ? "" : drained.toString(),
                 "it has " + applications.size() + " applications, more than " + WireLimits.APPLICATIONS);
         List<String> problems = new ArrayList<>();
         Set<String> drainedNames = new HashSet<>();
-List<Application> valid = validApplications(problems, drainedNames);
+        List<Application> valid = validApplications(problems, drainedNames);
         int refused = applications.size() - valid.size();
         Announcement announcement = new Announcement(
-                revision, advertiseAddress, valid, leaving, tunnelMode(), complete && refused == 0, program, drainedNames);
+                revision,
+                advertiseAddress,
+                valid,
+                leaving,
+                tunnelMode(),
+                complete && refused == 0,
+                program,
+                drainedNames);
         return new DecodedMessage.Understood(wrapping.apply(announcement), refused, problems);
     }
 
@@ -115,9 +122,9 @@ List<Application> valid = validApplications(problems, drainedNames);
                             "there is another application with this name and address");
                 }
                 valid.add(application);
-if (drained.startsWith("1", i)) {
-drainedNames.add(application.name());
-}
+                if (drained.startsWith("1", i)) {
+                    drainedNames.add(application.name());
+                }
             } catch (ApplicationJson.InvalidApplication e) {
                 if (problems.size() < WireLimits.PROBLEMS) {
                     problems.add(ApplicationJson.label(applications.get(i), i) + ": " + e.getMessage());

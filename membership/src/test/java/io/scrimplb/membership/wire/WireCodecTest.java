@@ -113,7 +113,7 @@ class WireCodecTest {
                         Map.of())),
                 new WireMessage.Announce(announcement),
                 new WireMessage.Announce(new Announcement(4, null, List.of(sparse), true, TunnelMode.ON)),
-new WireMessage.Announce(new Announcement(5, null, List.of(sparse)).withDrained(Set.of(sparse.name()))),
+                new WireMessage.Announce(new Announcement(5, null, List.of(sparse)).withDrained(Set.of(sparse.name()))),
                 new WireMessage.RelayedAnnouncement(
                         ID, new Announcement(4, null, List.of(sparse), false, TunnelMode.AUTO), seen(Claims.UNLIMITED)),
                 new WireMessage.RelayedAnnouncement(ID, announcement, seen(Claims.UNLIMITED)),

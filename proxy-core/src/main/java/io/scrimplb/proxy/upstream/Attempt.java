@@ -164,7 +164,10 @@ public final class Attempt {
 
     private boolean noteHold() {
         boolean held = awaitsRelease();
-        if (held) {
+        boolean restarting = upstream != null
+                && upstream.endpoints().isEmpty()
+                && upstream.queue().expectsRestart(loop.now());
+        if (held || restarting) {
             wait.held();
         }
         return held;

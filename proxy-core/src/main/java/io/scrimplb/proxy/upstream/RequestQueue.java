@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.upstream;
 
+import io.scrimplb.proxy.spec.QueueSpec;
 import io.scrimplb.proxy.transport.Loop;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -34,6 +35,9 @@ public final class RequestQueue {
      * current round.
      */
     private final AtomicLong served = new AtomicLong();
+
+    /** The {@link System#nanoTime()} until which a removed endpoint is expected to return, or null if none is. */
+    private volatile @Nullable Long restartEndNanos;
 
     /**
      * The queue state of one client. The queue is served in numbered rounds, with one request per client in each round.
@@ -207,5 +211,16 @@ public final class RequestQueue {
             // This request left the queue after its wake-up was scheduled. Wake another request in its place.
             wake(1);
         }
+    }
+
+    /** Records that an endpoint was removed, and whether that is only because its tunnel is restarting. */
+    public void endpointRemoved(boolean restarting, long nowNanos) {
+        restartEndNanos = restarting ? nowNanos + QueueSpec.MAX_HOLD.toNanos() : null;
+    }
+
+    /** Returns whether the endpoint that was removed last is still expected to return. */
+    boolean expectsRestart(long nowNanos) {
+        Long endNanos = restartEndNanos;
+        return endNanos != null && nowNanos - endNanos < 0;
     }
 }

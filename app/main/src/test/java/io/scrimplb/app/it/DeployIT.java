@@ -417,7 +417,9 @@ class DeployIT {
         Waiting.routed(listen[0], remote.host(), "backend");
         post(remote.adminPort, "/api/v1/drain?app=blog");
         Path saved = directory.resolve("state0/cluster/backends.json");
-        Waiting.until("the drain is saved", () -> Files.exists(saved) && Files.readString(saved).contains("drained"));
+        Waiting.until(
+                "the drain is saved",
+                () -> Files.exists(saved) && Files.readString(saved).contains("drained"));
         balancer.term();
         balancer.awaitExit();
         backend.term();
@@ -425,7 +427,8 @@ class DeployIT {
 
         launch("lb", balancerFile).start().awaitLog("application blog: routed");
 
-        assertThat(HttpClientConnection.get(listen[0], remote.host(), "/").status()).isEqualTo(503);
+        assertThat(HttpClientConnection.get(listen[0], remote.host(), "/").status())
+                .isEqualTo(503);
         launch("backend", backendFile).start().awaitLog("listening for commands");
         post(remote.adminPort, "/api/v1/undrain");
         Waiting.routed(listen[0], remote.host(), "backend");

@@ -16,6 +16,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The only backend of an application stops, and its tunnel with it. */
 @Tag(Part.SCENARIOS)
@@ -31,10 +33,11 @@ class TunnelDrainIT {
     @TempDir
     Path directory;
 
-    @Test
-    void aRequestOutlastsItsQueueTimeoutWhileTheBackendRestarts() throws Exception {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aRequestOutlastsItsQueueTimeoutWhileTheBackendRestarts(boolean arrivesLate) throws Exception {
         Site site = new Site(rig, directory);
-        site.balancer(config -> config.put("cluster-secret", SECRET)
+        Site.Balancer balancer = site.balancer(config -> config.put("cluster-secret", SECRET)
                 .putObject("load-balancer-config")
                 .put("queue-timeout", "1s"));
         int port = Ports.listen();
@@ -43,6 +46,9 @@ class TunnelDrainIT {
         Waiting.routed(port, "shop.test", "shop");
         first.drain();
         first.close();
+        if (arrivesLate) {
+            balancer.process().awaitLog("application shop: no endpoint left");
+        }
 
         FutureTask<HttpClientConnection.Reply> reply =
                 new FutureTask<>(() -> HttpClientConnection.get(port, "shop.test", "/"));

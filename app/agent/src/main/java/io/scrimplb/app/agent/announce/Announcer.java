@@ -23,12 +23,12 @@ import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Membership;
 import io.scrimplb.membership.MembershipEvents;
 import io.scrimplb.proxy.transport.Prober;
-import java.util.HashSet;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -325,11 +325,11 @@ public final class Announcer implements Feature, MembershipEvents {
     private synchronized void publish(Announcement next) {
         List<Application> described = new ArrayList<>();
         List<Application> located = new ArrayList<>();
-Set<String> drained = new HashSet<>();
-for (Application plain : next.applications()) {
-if (conditions.isDrained(plain.name())) {
-drained.add(plain.name());
-}
+        Set<String> drained = new HashSet<>();
+        for (Application plain : next.applications()) {
+            if (conditions.isDrained(plain.name())) {
+                drained.add(plain.name());
+            }
             Application application =
                     plain.withOptions(plain.options().withDefinedIn(definedIn.getOrDefault(plain.name(), "")));
             InetAddress place =
@@ -339,19 +339,24 @@ drained.add(plain.name());
         }
         List<Application> closed = offered.closed();
         audience.announce(
-                next.via(next.advertiseAddress(), described, next.tunnel()).plus(closed).withDrained(drained),
-                next.via(next.advertiseAddress(), located, next.tunnel()).plus(closed).withDrained(drained));
+                next.via(next.advertiseAddress(), described, next.tunnel())
+                        .plus(closed)
+                        .withDrained(drained),
+                next.via(next.advertiseAddress(), located, next.tunnel())
+                        .plus(closed)
+                        .withDrained(drained));
     }
 
     private void send(BackendCondition condition) {
         drains.asked(condition.drain());
         audience.membership().ifPresent(joined -> joined.condition(condition));
-Set<String> drained = condition.drain().isPresent() ? condition.drain().get().applications() : Set.of();
-if (!drained.equals(reportedDrained)) {
-reportedDrained = drained;
-// Use another thread, because announce() takes the two locks in the opposite order.
-hostLoad.execute(this::announce);
-}
+        Set<String> drained =
+                condition.drain().isPresent() ? condition.drain().get().applications() : Set.of();
+        if (!drained.equals(reportedDrained)) {
+            reportedDrained = drained;
+            // Use another thread, because announce() takes the two locks in the opposite order.
+            hostLoad.execute(this::announce);
+        }
     }
 
     /**

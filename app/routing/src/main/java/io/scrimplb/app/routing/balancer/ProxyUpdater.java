@@ -14,11 +14,11 @@ import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.ProxyEngine;
 import io.scrimplb.proxy.spec.ProxySpec;
 import io.scrimplb.proxy.spec.SpecProblem;
-import java.util.Set;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
@@ -99,11 +99,11 @@ record ProxyUpdater(
     public void handlesKnown(Map<String, String> handles, Map<String, String> machineNames) {
         conditions.known(handles);
         labels.setMachineNames(machineNames);
-}
+    }
 
-@Override
-public void drainsAnnounced(Map<String, Set<String>> drains) {
-conditions.drainsAnnounced(drains);
+    @Override
+    public void drainsAnnounced(Map<String, Set<String>> drains) {
+        conditions.drainsAnnounced(drains);
     }
 
     @Override

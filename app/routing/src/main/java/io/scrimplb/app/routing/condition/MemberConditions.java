@@ -114,7 +114,7 @@ public final class MemberConditions implements MembershipEvents, Feature {
     @Override
     public synchronized void conditionChanged(Member backend, BackendCondition condition) {
         conditions.put(backend.id(), condition);
-unreportedDrains.remove(backend.id());
+        unreportedDrains.remove(backend.id());
         // Forward the report to the proxy. This requires the backend's handle (its unique name). If the backend is too
         // new to have a handle, known() will forward the report later.
         String handle = handles.get(backend.id());
@@ -241,9 +241,9 @@ unreportedDrains.remove(backend.id());
     }
 
     private void report(String id, String handle, BackendCondition condition, Map<String, Hold> holds) {
-Set<String> drained = new HashSet<>(unreportedDrains.getOrDefault(id, Set.of()));
-drained.addAll(condition.drain().map(DrainRequest::applications).orElse(Set.of()));
-endpoints.put(
+        Set<String> drained = new HashSet<>(unreportedDrains.getOrDefault(id, Set.of()));
+        drained.addAll(condition.drain().map(DrainRequest::applications).orElse(Set.of()));
+        endpoints.put(
                 handle,
                 new MemberReport(
                         retired.contains(id)

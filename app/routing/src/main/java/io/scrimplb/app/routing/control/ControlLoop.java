@@ -421,7 +421,7 @@ public final class ControlLoop implements MembershipEvents, RegistryAccess, Auto
         List<SpecProblem> problems = List.of();
         boolean again = wanted || !unbound.isEmpty();
         output.handlesKnown(registry.handles(), registry.machineNames());
-output.drainsAnnounced(registry.announcedDrains());
+        output.drainsAnnounced(registry.announcedDrains());
         output.heapNeeded(registry.plan().heapBytes());
         if (again || !next.equals(inForce)) {
             try {

@@ -5,10 +5,10 @@ import io.scrimplb.app.routing.registry.SavedBackend;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.ProxySpec;
 import io.scrimplb.proxy.spec.SpecProblem;
-import java.util.Set;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Consumer;
 
 /**
