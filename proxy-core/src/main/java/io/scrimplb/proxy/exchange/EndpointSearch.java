@@ -228,6 +228,10 @@ public final class EndpointSearch {
         if (attempt.waitForEndpoint(wakeUp)) {
             return null;
         }
+        // A parent load balancer is told at once, because it may have another child to try.
+        if (!treeRetry.isFromParent() && attempt.waitForWithdrawal(wakeUp)) {
+            return null;
+        }
         return treeRetry.reply(lastFailure == LocalReply.NO_ENDPOINT ? unavailable() : lastFailure);
     }
 
@@ -259,6 +263,9 @@ public final class EndpointSearch {
     /** Returns the error reply for a queued request that must stop waiting, or null if the request may keep waiting. */
     @Nullable
     LocalReply reasonToStopWaiting(@Nullable Upstream latest) {
+        if (latest != null && attempt.hasWaitedForWithdrawal(latest)) {
+            return lastFailure;
+        }
         if (attempt.hasWaited()) {
             return treeRetry.reply(unavailable());
         }

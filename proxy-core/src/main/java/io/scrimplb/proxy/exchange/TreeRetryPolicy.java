@@ -36,6 +36,10 @@ final class TreeRetryPolicy {
         parentCanResend = sentByParent && !hasBody;
     }
 
+    boolean isFromParent() {
+        return fromParent;
+    }
+
     /**
      * Returns whether to hand the request back to the parent load balancer, so that it can try another child. We do
      * this if our endpoints are down, but not if they are just busy or asleep. The request must also be safe to resend.

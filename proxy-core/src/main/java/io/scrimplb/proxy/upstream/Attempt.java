@@ -54,6 +54,9 @@ public final class Attempt {
      */
     private static final long STREAM_NANOS = 5_000_000_000L;
 
+    /** How long a request waits to learn whether the endpoint that dropped it is being replaced. */
+    private static final long WITHDRAWAL_NANOS = 1_000_000_000L;
+
     private static final Logger log = LoggerFactory.getLogger(Attempt.class);
 
     private final Loop loop;
@@ -95,6 +98,14 @@ public final class Attempt {
      * endpoints can then try again.
      */
     private boolean outdated;
+
+    /** The endpoint of the most recent attempt that ended without a response. */
+    private @Nullable Endpoint lastFailed;
+
+    private long lastFailedNanos;
+
+    /** Whether the request is queued only to learn whether {@link #lastFailed} is being replaced. */
+    private boolean awaitsWithdrawal;
 
     /** @param trials is notified of ejected endpoints */
     public Attempt(Loop loop, EndpointTrials trials) {
@@ -155,6 +166,32 @@ public final class Attempt {
             trials.wanted(upstream);
         }
         return entered;
+    }
+
+    /**
+     * Briefly queues a request that the last available endpoint has dropped. A server that stops listening resets the
+     * connections in its backlog, often before we learn that it is stopping. If the endpoint is then withdrawn, the
+     * request goes on waiting for the replacement. This is allowed only once, since the request may have caused a crash.
+     *
+     * @return false if the request has been dropped before or the queue is full
+     */
+    public boolean waitForWithdrawal(Runnable wakeUp) {
+        awaitsWithdrawal = upstream != null && sent.hasFailedOnce() && wait.enter(upstream, wakeUp);
+        return awaitsWithdrawal;
+    }
+
+    /**
+     * Returns whether {@link #waitForWithdrawal} has timed out without any sign of a replacement. If there is such a
+     * sign, the request becomes an ordinary queued request.
+     *
+     * @param latest the application's newest configuration
+     */
+    public boolean hasWaitedForWithdrawal(Upstream latest) {
+        if (awaitsWithdrawal && lastFailed != null) {
+            compareWith(latest);
+            awaitsWithdrawal = !lastFailed.state().retired() && !mayHelpToWait();
+        }
+        return awaitsWithdrawal && (loop.now() - lastFailedNanos >= WITHDRAWAL_NANOS || hasWaited());
     }
 
     /** Returns whether an endpoint that could serve the request is paused or asleep, and is expected to resume. */
@@ -233,6 +270,9 @@ public final class Attempt {
      * @return whether an endpoint is available
      */
     public boolean recheck(Upstream now) {
+        if (awaitsWithdrawal) {
+            return false;
+        }
         of(now);
         pick.keepTried(0);
         pick.at(loop.now());
@@ -611,6 +651,8 @@ public final class Attempt {
             }
             if (outcome != Outcome.ANSWERED && outcome != Outcome.ABANDONED) {
                 sent.failed();
+                lastFailed = endpoint;
+                lastFailedNanos = loop.now();
                 if (status < 500) {
                     endpoint.state().counters().failed(loop.index(), loop.now());
                 }
@@ -638,6 +680,8 @@ public final class Attempt {
         upstream = null;
         endpointExpected = false;
         sent.reset();
+        lastFailed = null;
+        awaitsWithdrawal = false;
         session = null;
         busyConnects = 0;
         awaitedWorker = null;

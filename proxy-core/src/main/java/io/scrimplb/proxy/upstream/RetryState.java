@@ -21,6 +21,11 @@ final class RetryState {
         return unanswered > 0;
     }
 
+    /** Returns whether exactly one endpoint has failed to respond, and the budget has granted a retry. */
+    boolean hasFailedOnce() {
+        return unanswered == 1 && paid == 1;
+    }
+
     /** Returns whether the request has been sent the maximum number of times without getting a response. */
     boolean isExhausted() {
         return unanswered >= MAX_SENT;

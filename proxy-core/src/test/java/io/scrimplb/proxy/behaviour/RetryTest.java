@@ -10,7 +10,9 @@ import io.scrimplb.proxy.partners.RecordingEndpoint;
 import io.scrimplb.proxy.partners.ResettingEndpoint;
 import io.scrimplb.proxy.partners.SilentAddress;
 import io.scrimplb.proxy.partners.StallingEndpoint;
+import io.scrimplb.proxy.spec.QueueSpec;
 import io.scrimplb.testing.Part;
+import io.scrimplb.testing.Patience;
 import io.scrimplb.testing.RefusingAddress;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -24,6 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** When a request is sent to another endpoint, and when it must not be. Repeated, so that each endpoint is the first once. */
 class RetryTest {
     private static final int ROUNDS = 4;
+    private static final QueueSpec PATIENT = new QueueSpec(Integer.MAX_VALUE, 1, Patience.NEVER);
 
     @RegisterExtension
     final ProxyFixture proxy = new ProxyFixture();
@@ -150,6 +153,49 @@ class RetryTest {
             assertThat(send(method, "hello").status()).isEqualTo(502);
             assertThat(resetting.requests() + other.requests()).isEqualTo(round);
         }
+    }
+
+    @Test
+    void aGetThatIsResetJustBeforeItsEndpointIsWithdrawnWaitsForTheReplacement() throws Exception {
+        RawClient client = resetAndWithdraw();
+        assertThat(client.silentFor(Duration.ofMillis(1500))).isTrue();
+
+        proxy.swap(SpecBuilder.webTo(good.address()).queue(PATIENT));
+
+        assertThat(client.response().status()).isEqualTo(200);
+    }
+
+    @Test
+    void aGetThatTheReplacementAlsoResetsIs502() throws Exception {
+        ResettingEndpoint replacement = proxy.with(ResettingEndpoint.start());
+        RawClient client = resetAndWithdraw();
+
+        proxy.swap(SpecBuilder.webTo(replacement.address()).queue(PATIENT));
+        await().until(() -> replacement.requests() == 1);
+        proxy.swap(SpecBuilder.webTo().queue(PATIENT));
+
+        assertThat(client.response().status()).isEqualTo(502);
+    }
+
+    private RawClient resetAndWithdraw() throws Exception {
+        ResettingEndpoint stopping = proxy.with(ResettingEndpoint.start());
+        proxy.start(SpecBuilder.webTo(stopping.address()).queue(PATIENT));
+        RawClient client = proxy.client().head("GET / HTTP/1.1", "Host: a.test");
+        await().pollInterval(Duration.ofMillis(5))
+                .until(() ->
+                        proxy.server().traffic().conditions().iterator().next().waiting() == 1);
+        proxy.swap(SpecBuilder.webTo().queue(PATIENT));
+        return client;
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"GET", "POST"})
+    void aRequestIsNotSentAgainToAnEndpointThatResetsItAndStays(String method) throws Exception {
+        ResettingEndpoint resetting = proxy.with(ResettingEndpoint.start());
+        proxy.start(SpecBuilder.webTo(resetting.address()).queue(PATIENT));
+
+        assertThat(send(method, "").head().value("X-Scrimp-Error")).isEqualTo("upstream-reset");
+        assertThat(resetting.requests()).isEqualTo(1);
     }
 
     @Test
