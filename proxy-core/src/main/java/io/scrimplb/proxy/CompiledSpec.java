@@ -396,6 +396,10 @@ final class CompiledSpec {
         return upstreams.byMember().getOrDefault(member, List.of());
     }
 
+    boolean hasUpstream(String name) {
+        return upstreams.contains(name);
+    }
+
     /** Returns the named upstream, which must exist. */
     Upstream upstream(String name) {
         return upstreams.get(name);

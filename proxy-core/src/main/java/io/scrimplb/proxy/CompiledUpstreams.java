@@ -166,6 +166,10 @@ final class CompiledUpstreams {
         return name.equals(RouteSpec.NOBODY) ? Upstream.NOBODY : Objects.requireNonNull(byName.get(name));
     }
 
+    boolean contains(String name) {
+        return byName.containsKey(name);
+    }
+
     /** Returns the filters of an upstream, or null if it has none. */
     @Nullable
     FilterChain filters(String name) {

@@ -116,12 +116,12 @@ public final class MemberReports {
         withdrawn.removeIf(MemberReports::hasFinished);
         withdrawn.addAll(next.removed());
         for (Endpoint removed : next.removed()) {
-            Upstream upstream = next.upstream(removed.key().upstream());
-            if (upstream != null) {
+            String name = removed.key().upstream();
+            if (next.hasUpstream(name)) {
                 boolean restarting = removed.state().health().has(EndpointFact.LEAVING)
                         && !removed.state().health().outOfService()
                         && loops.dialer().lacksTunnel(removed.address());
-                upstream.queue().endpointRemoved(restarting, System.nanoTime());
+                next.upstream(name).queue().endpointRemoved(restarting, System.nanoTime());
             }
         }
         applied = next;

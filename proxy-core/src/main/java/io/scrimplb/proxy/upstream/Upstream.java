@@ -230,7 +230,9 @@ public record Upstream(
     /** Returns whether an endpoint is paused or asleep, and no other endpoint is fit. */
     public boolean isHeld() {
         boolean held = false;
-        for (Endpoint endpoint : endpoints) {
+        // This runs for every request, so it must not allocate an iterator.
+        for (int i = 0; i < endpoints.size(); i++) {
+            Endpoint endpoint = endpoints.get(i);
             if (endpoint.fit()) {
                 return false;
             }
