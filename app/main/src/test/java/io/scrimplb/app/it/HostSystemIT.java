@@ -1,5 +1,6 @@
 package io.scrimplb.app.it;
 
+import java.nio.file.attribute.PosixFilePermissions;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -75,6 +76,34 @@ class HostSystemIT {
             assertThat(answers(4711, path, 200)).as(path).isTrue();
         }
         assertThat(answers(0, "/api/v1/status", 200)).isTrue();
+    }
+
+    @Test
+    void anAddressListIsReadBelowDirectoriesThatCannotBeListed() throws Exception {
+        String withoutPrivileges = "setpriv --inh-caps=-all --bounding-set=-all";
+        assumeTrue(shell(withoutPrivileges + " true").awaitExit() == 0, "needs root and setpriv");
+        Path lists = Files.createDirectories(directory.resolve("srv/lists"));
+        Files.writeString(lists.resolve("office"), "127.0.0.1\n");
+        for (Path hidden : List.of(lists, lists.getParent())) {
+            Files.setPosixFilePermissions(hidden, PosixFilePermissions.fromString("--x--x--x"));
+        }
+        Path file = Files.writeString(directory.resolve("lb.yaml"), """
+                bind-address: 127.0.0.1
+                port: 0
+                admin-address: 127.0.0.1:0
+                backend-config: {allowed-dirs: [%1$s/srv]}
+                load-balancer-config:
+                  state-dir: %1$s/state
+                  static-backends:
+                    - name: blog
+                      listen-port: %2$d
+                      addresses: "127.0.0.1:%3$d"
+                      filters: [{allow: ["file:%1$s/srv/lists/office"]}]
+                """.formatted(directory, port, rig.closing(TestEndpoint.named("blog")).port()));
+        rig.scrimp("lb", "-c", file.toString()).under(List.of(withoutPrivileges.split(" "))).start();
+
+        String request = "curl -qsf --noproxy '*' http://127.0.0.1:" + port;
+        Waiting.until("the list admits the client", () -> shell(request).awaitExit() == 0);
     }
 
     @Test

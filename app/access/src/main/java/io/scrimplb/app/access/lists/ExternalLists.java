@@ -53,6 +53,12 @@ public final class ExternalLists implements AutoCloseable {
     /** The interval at which a file is checked. A changed file is read once two checks in a row find it the same. */
     static final Duration FILE_INTERVAL = Duration.ofSeconds(5);
 
+    /** How long clients wait for a new file before its saved copy is used in the meantime. */
+    static final Duration SAVED_COPY_DELAY = Duration.ofSeconds(5);
+
+    /** Limits the threads that a hung disk can block. The limit applies to each file, so other files stay readable. */
+    private static final int MAX_READS_PER_FILE = 2;
+
     static final int MAX_NAMES_PER_TENANT = 16;
     private static final int MAX_ADDRESSES_PER_NAME = 64;
     private static final long MINUTE_NANOS = TimeUnit.MINUTES.toNanos(1);
@@ -104,14 +110,10 @@ public final class ExternalLists implements AutoCloseable {
     private final AllowedDirs allowedDirs;
     private final long heapBytes;
     private final LongConsumer changed;
-    private final TimeLimitedReader reader = new TimeLimitedReader(Duration.ofMinutes(1), 16);
     private final Map<Name, WatchedList> lists = new LinkedHashMap<>();
     private final List<Name> loading = new ArrayList<>();
     private final Map<String, Problem> overLimit = new LinkedHashMap<>();
     private boolean closed;
-
-    /** Held while a file is parsed, because each file may use all the heap that the other files have left. */
-    private final Object parsing = new Object();
 
     /** The saved copies that no filter needed at the previous cleanup. Used only by the timer. */
     private Set<String> previouslyUnused = Set.of();
@@ -202,6 +204,9 @@ public final class ExternalLists implements AutoCloseable {
                 added.add(list);
                 if (list.isAwaited()) {
                     timer.after(name.kind().maxWait, () -> endWait(list));
+                    if (name.kind() == Kind.FILE) {
+                        timer.after(SAVED_COPY_DELAY, list::restoreIfSlow);
+                    }
                 }
             }
         });
@@ -324,6 +329,22 @@ public final class ExternalLists implements AutoCloseable {
         }
     }
 
+    /** Sets heap aside for the next contents of a file, so that files can be read without waiting for each other. */
+    private synchronized void reserve(WatchedList list, long bytes) throws IOException {
+        long left = heapBytes - lists.values().stream()
+                .filter(other -> other.name.kind() == Kind.FILE && other != list)
+                .mapToLong(other -> other.reservations.stream().reduce(other.memoryBytes(), Math::max))
+                .sum();
+        if (bytes > left) {
+            throw ListFile.needsMoreThan(left);
+        }
+        list.reservations.add(bytes);
+    }
+
+    private synchronized void release(WatchedList list, long bytes) {
+        list.reservations.remove(Long.valueOf(bytes));
+    }
+
     private synchronized long fileBytes() {
         return lists.values().stream()
                 .filter(list -> list.name.kind() == Kind.FILE)
@@ -368,7 +389,11 @@ public final class ExternalLists implements AutoCloseable {
         long revision;
         long dueNanos = timer.nanoTime();
 
+        /** The bytes reserved for reading the file and its saved copy. Only one of the results will be kept. */
+        final List<Long> reservations = new ArrayList<>();
+
         // Used only by the updating thread.
+        private final TimeLimitedReader reader = new TimeLimitedReader(Duration.ofMinutes(1), MAX_READS_PER_FILE);
         private List<String> addresses = List.of();
         private final PolledFile<FileStamp> polled = new PolledFile<>();
         private long readNanos;
@@ -479,10 +504,12 @@ public final class ExternalLists implements AutoCloseable {
         private void load(ListFile.Checked file) throws IOException {
             polled.markHandled();
             readNanos = timer.nanoTime();
+            long bytes = reader.read(file::measure);
+            reserve(this, bytes);
             NetworkSet read;
-            synchronized (parsing) {
-                read = reader.read(() -> file.read(heapBytes - fileBytes() + memoryBytes()));
-                if (!reader.read(file.stamp()::isCurrent)) {
+            try {
+                read = reader.read(() -> file.readIfUnchanged(bytes)).orElse(null);
+                if (read == null) {
                     polled.reset();
                     if (isPending()) {
                         throw keepsChanging();
@@ -491,10 +518,11 @@ public final class ExternalLists implements AutoCloseable {
                 }
                 publish(this, read);
                 endWait(this);
+            } finally {
+                release(this, bytes);
             }
             problem = null;
             LOG.info("loaded the address list {} (networks: {})", this, read.size());
-            // Saving can take seconds, and clients may be waiting for the next file to be parsed.
             save(read);
         }
 
@@ -519,15 +547,30 @@ public final class ExternalLists implements AutoCloseable {
                 try {
                     Path copy = saved.path().resolve(name.savedAs());
                     if (name.kind() == Kind.FILE) {
-                        synchronized (parsing) {
-                            publishIfAbsent(this, ListFile.read(copy, heapBytes - fileBytes()));
-                        }
+                        restoreFile(ListFile.check(copy, AllowedDirs.ANY));
                     } else {
                         publishIfAbsent(this, ListFile.read(copy, heapBytes));
                     }
                 } catch (IOException e) {
                     LOG.debug("the address list {} has no usable copy: {}", this, IoErrorText.text(e));
                 }
+            }
+        }
+
+        private void restoreIfSlow() {
+            if (awaited) {
+                loaders.execute(this::restoreIfPending);
+            }
+        }
+
+        private void restoreFile(ListFile.Checked copy) throws IOException {
+            long bytes = copy.measure();
+            reserve(this, bytes);
+            try {
+                publishIfAbsent(this, copy.read(bytes));
+                endWait(this);
+            } finally {
+                release(this, bytes);
             }
         }
 

@@ -37,13 +37,36 @@ final class ListFile {
      * @param base the allowed directory that contains the file; empty if the file may be anywhere
      */
     record Checked(FileStamp stamp, Optional<Path> base) {
-        /** Like {@link ListFile#read}, but refuses a symbolic link that has appeared below {@code base} since the check. */
+        /** Reads the file, and gives up as soon as its networks need more than {@code heapBytes}. */
         NetworkSet read(long heapBytes) throws IOException {
-            if (base.isEmpty()) {
-                return ListFile.read(stamp.file(), heapBytes);
+            return parseWith(new ListFile(heapBytes, true)).builder.build();
+        }
+
+        /** Like {@link #read}, but returns empty if the file has changed since the check. */
+        Optional<NetworkSet> readIfUnchanged(long heapBytes) throws IOException {
+            try {
+                NetworkSet networks = read(heapBytes);
+                return stamp.isCurrent() ? Optional.of(networks) : Optional.empty();
+            } catch (UnusableException e) {
+                if (stamp.isCurrent()) {
+                    throw e;
+                }
+                return Optional.empty();
             }
-            try (InputStream in = Channels.newInputStream(ContainedFile.openFile(base.get(), stamp.file()))) {
-                return new ListFile(heapBytes).parse(in);
+        }
+
+        /** Validates the file without keeping its networks, and returns the heap that {@link #read} will need. */
+        long measure() throws IOException {
+            return parseWith(new ListFile(Long.MAX_VALUE, false)).neededBytes;
+        }
+
+        /** Refuses a symbolic link that has appeared below {@code base} since the check. */
+        private ListFile parseWith(ListFile parser) throws IOException {
+            try (InputStream in = base.isEmpty()
+                    ? Files.newInputStream(stamp.file())
+                    : Channels.newInputStream(ContainedFile.openConfiguredFile(base.get(), stamp.file()))) {
+                parser.parse(in);
+                return parser;
             }
         }
     }
@@ -59,11 +82,14 @@ final class ListFile {
 
     private final NetworkSet.Builder builder = new NetworkSet.Builder();
     private final long heapBytes;
+    private final boolean keepsNetworks;
+    private long neededBytes;
     private int line = 1;
     private int networks;
 
-    private ListFile(long heapBytes) {
+    private ListFile(long heapBytes, boolean keepsNetworks) {
         this.heapBytes = heapBytes;
+        this.keepsNetworks = keepsNetworks;
     }
 
     /** Checks a file without opening it, because opening a named pipe would block. */
@@ -87,9 +113,7 @@ final class ListFile {
 
     /** Reads a file, and gives up as soon as its networks need more than {@code heapBytes}. */
     static NetworkSet read(Path file, long heapBytes) throws IOException {
-        try (InputStream in = Files.newInputStream(file)) {
-            return new ListFile(heapBytes).parse(in);
-        }
+        return check(file, AllowedDirs.ANY).read(heapBytes);
     }
 
     /** Returns a set in the format that {@link #read} accepts. The text is generated while it is being read. */
@@ -111,7 +135,7 @@ final class ListFile {
         };
     }
 
-    private NetworkSet parse(InputStream in) throws IOException {
+    private void parse(InputStream in) throws IOException {
         StringBuilder entry = new StringBuilder();
         byte[] buffer = new byte[8192];
         boolean inComment = false;
@@ -144,7 +168,6 @@ final class ListFile {
         if (networks == 0 && !hasComment) {
             throw empty();
         }
-        return builder.build();
     }
 
     /** Detects a lost digit, which would turn {@code 203.0.113.0/24} into a quarter of the internet. */
@@ -160,17 +183,23 @@ final class ListFile {
             return;
         }
         try {
-            builder.add(entry);
+            neededBytes = keepsNetworks
+                    ? builder.add(entry).memoryBytes()
+                    : neededBytes + new NetworkSet.Builder().add(entry).memoryBytes();
         } catch (IllegalArgumentException quotesTheEntry) {
             throw invalidLine();
         }
         if (++networks > MAX_NETWORKS) {
             throw new UnusableException("The file has more than " + MAX_NETWORKS + " networks");
-        } else if (builder.memoryBytes() > heapBytes) {
-            throw new UnusableException("The file needs more than the " + heapBytes / 1000
-                    + " kB of memory that are left for lists; shorten it, or raise limits.memory"
-                    + " and any container memory limit");
+        } else if (neededBytes > heapBytes) {
+            throw needsMoreThan(heapBytes);
         }
+    }
+
+    static UnusableException needsMoreThan(long heapBytes) {
+        return new UnusableException("The file needs more than the " + heapBytes / 1000
+                + " kB of memory that are left for lists; shorten it, or raise limits.memory"
+                + " and any container memory limit");
     }
 
     private UnusableException invalidLine() {

@@ -1,5 +1,6 @@
 package io.scrimplb.app.access.lists;
 
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -318,6 +319,55 @@ class ExternalListsTest {
         joinUpdates();
 
         assertThat(admitted("10.0.0.1")).isNotEmpty();
+    }
+
+    @Test
+    void aBlockedReadDelaysNeitherAnotherFileNorItsOwnSavedCopy() throws Exception {
+        var blocked = new AllowSpec(List.of(write("10.0.0.1")));
+        var other = new AllowSpec(List.of("file:" + Files.writeString(directory.resolve("other"), "10.0.0.3")));
+        bind(blocked);
+        close();
+        write("10.0.0.2");
+        open();
+        // Opening a file blocks while another process holds a lease on it.
+        String holdLease = """
+                import fcntl, signal, sys
+                signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGIO])
+                file = open('list')
+                fcntl.fcntl(file, fcntl.F_SETLEASE, fcntl.F_WRLCK)
+                print('leased')
+                signal.sigwait([signal.SIGIO])
+                print('blocked')
+                sys.stdin.read()
+                """;
+        Process holder = new ProcessBuilder("env", "python3", "-uc", holdLease).directory(directory.toFile()).start();
+        try {
+            assumeTrue("leased".equals(holder.inputReader().readLine()), "needs Python and file leases");
+            bindWithoutWaiting(blocked);
+            assertThat(holder.inputReader().readLine()).isEqualTo("blocked");
+            bindWithoutWaiting(other, blocked);
+            await().atMost(Patience.PATIENCE).until(() -> !admitted("10.0.0.3").isEmpty());
+
+            bindWithoutWaiting(blocked);
+            timer.advance(ExternalLists.SAVED_COPY_DELAY);
+            await().atMost(Patience.PATIENCE).until(() -> !waits("10.0.0.1"));
+            assertThat(admitted("10.0.0.1", "10.0.0.2")).containsExactly("10.0.0.1");
+        } finally {
+            holder.destroy();
+        }
+        joinUpdates();
+        assertThat(admitted("10.0.0.1", "10.0.0.2")).containsExactly("10.0.0.2");
+    }
+
+    @Test
+    void filesThatAreReadTogetherShareTheMemoryLimit() throws Exception {
+        List<String> addresses = IntStream.range(0, 150).mapToObj(i -> "10.0.0." + i).toList();
+        bind(new AllowSpec(List.of(
+                "file:" + Files.write(directory.resolve("first"), addresses),
+                "file:" + Files.write(directory.resolve("second"), addresses))));
+
+        assertThat(reserved).isEqualTo(150 * 5);
+        assertThat(lists.problems()).singleElement().asString().contains("raise limits.memory");
     }
 
     @Test

@@ -1,5 +1,8 @@
 package io.scrimplb.app.core.config;
 
+import java.security.SecureRandom;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.AccessDeniedException;
 import io.scrimplb.app.model.problem.Problem;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -27,6 +30,7 @@ import java.util.Set;
  */
 public final class ContainedFile {
     private static final String NOT_REGULAR = "is not a regular file";
+    private static final String DESCRIPTORS = "/proc/self/fd";
 
     private ContainedFile() {}
 
@@ -57,7 +61,7 @@ public final class ContainedFile {
 
     private static InputStream find(Path directory, Path file, int maxBytes) throws IOException {
         Path root = directory.toRealPath();
-        FileChannel opened = openFile(root, resolve(root, file));
+        FileChannel opened = openConfiguredFile(root, resolve(root, file));
         if (opened.size() > maxBytes) {
             opened.close();
             throw new RefusedException(SourceFile.tooLarge(maxBytes));
@@ -96,15 +100,64 @@ public final class ContainedFile {
             throw new RefusedException(NOT_REGULAR);
         }
         try (DirectoryStream<Path> directory = openDirectory(root, parent)) {
-            // Check the file type before opening, because opening a named pipe would block.
-            if (!Files.readAttributes(file, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS)
-                    .isRegularFile()) {
-                throw new RefusedException(NOT_REGULAR);
-            }
+            requireRegularFile(file);
             Set<OpenOption> options = Set.of(StandardOpenOption.READ, LinkOption.NOFOLLOW_LINKS);
             return directory instanceof SecureDirectoryStream<Path> secure
                     ? (FileChannel) secure.newByteChannel(file.getFileName(), options)
                     : FileChannel.open(file, options);
+        }
+    }
+
+    /**
+     * Like {@link #openFile}, but on Linux also opens a file below a directory that we may enter but not list, such as
+     * one with mode 711. Java cannot open such a directory, so the file is opened by its path and verified afterwards.
+     * The verification examines all file descriptors of the process, which is too slow for serving requests.
+     */
+    public static FileChannel openConfiguredFile(Path root, Path file) throws IOException {
+        try {
+            return openFile(root, file);
+        } catch (AccessDeniedException denied) {
+            if (!Files.isDirectory(Path.of(DESCRIPTORS))) {
+                throw denied;
+            }
+            return openAndVerify(file);
+        }
+    }
+
+    /** Opens a regular file, and refuses it if the kernel reports that its real path is not {@code file}. */
+    static FileChannel openAndVerify(Path file) throws IOException {
+        requireRegularFile(file);
+        FileChannel opened = FileChannel.open(file, StandardOpenOption.READ, LinkOption.NOFOLLOW_LINKS);
+        try (DirectoryStream<Path> descriptors = Files.newDirectoryStream(Path.of(DESCRIPTORS))) {
+            // Java does not reveal a channel's descriptor, so it is recognized by a random file position.
+            int position = new SecureRandom().nextInt(1 << 30, Integer.MAX_VALUE);
+            opened.position(position);
+            for (Path descriptor : descriptors) {
+                if (refersTo(descriptor, file, position)) {
+                    return opened.position(0);
+                }
+            }
+            throw new RefusedException("was replaced while it was being opened");
+        } catch (IOException | RuntimeException e) {
+            opened.close();
+            throw e;
+        }
+    }
+
+    private static boolean refersTo(Path descriptor, Path file, int position) throws IOException {
+        try {
+            return Files.readSymbolicLink(descriptor).equals(file)
+                    && Files.readAllLines(Path.of("/proc/self/fdinfo").resolve(descriptor.getFileName()))
+                            .contains("pos:\t" + position);
+        } catch (NoSuchFileException closedMeanwhile) {
+            return false;
+        }
+    }
+
+    /** Checks the type of a file before it is opened, because opening a named pipe would block. */
+    private static void requireRegularFile(Path file) throws IOException {
+        if (!Files.readAttributes(file, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS).isRegularFile()) {
+            throw new RefusedException(NOT_REGULAR);
         }
     }
 
