@@ -161,6 +161,18 @@ class TraefikLabelsIT {
     }
 
     @Test
+    void aNeighboursNonAsciiPrefixDoesNotCloseASite() throws Exception {
+        run("site", SITE);
+        run("office", "R.o.rule=Host(`a.test`)&&PathPrefix(`/büro`)", "R.o.middlewares=a", "M.a" + USERS);
+        run("shop", "R.s.rule=Host(`a.test`)&&PathPrefix(`/café`,`/shop`)", "R.s.middlewares=a");
+        startBalancer(true);
+
+        await("https://a.test/blog", "site got");
+        assertThat(curl("https://a.test/b%C3%BCro")).doesNotContain("office got");
+        assertThat(curl("https://a.test/shop2")).startsWith("HTTP/1.1 503");
+    }
+
+    @Test
     void theRunningContainerWithTheHighestPriorityGetsTheRoute() throws Exception {
         run("site", SITE, "com.docker.compose.service=site");
         startBalancer(true);
