@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.listener;
 
+import java.util.concurrent.CompletableFuture;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
@@ -55,6 +56,9 @@ final class ClientHelloHandler extends SweepableHandler {
     private static final int UNRECOGNIZED_NAME = 112;
     private static final int NO_APPLICATION_PROTOCOL = 120;
 
+    /** Limits what a client may send while its certificate is being issued: the ClientHello and any early data. */
+    private static final int MAX_WAITING_BYTES = 64 * 1024;
+
     private final LoopResources resources;
     private final Loop loop;
     private final ListenerHandle listener;
@@ -64,6 +68,7 @@ final class ClientHelloHandler extends SweepableHandler {
     /** The part of the ClientHello that came in earlier reads. */
     private @Nullable ByteBuf gathered;
 
+    private boolean awaitsCertificate;
     private boolean over;
     private long beginNanos;
 
@@ -112,6 +117,13 @@ final class ClientHelloHandler extends SweepableHandler {
             before.writeBytes(bytes);
             bytes.release();
             bytes = before;
+        }
+        if (awaitsCertificate) {
+            if (bytes.readableBytes() > MAX_WAITING_BYTES) {
+                over = true;
+                refuse(ctx, HandshakeResult.MALFORMED, DECODE_ERROR);
+            }
+            return;
         }
         ClientHelloReader.State state = reader.read(bytes);
         if (state == ClientHelloReader.State.INCOMPLETE) {
@@ -178,15 +190,20 @@ final class ClientHelloHandler extends SweepableHandler {
         }
         RouteTable routes = snapshot.routes(listener);
         boolean asks = !challenge && routes != null && needsClientCertificate(routes, hello.serverName(), certificate);
-        loop.memory().charge(Footprint.TLS + ClientHandshake.footprint(asks));
-        TlsRecordDecoder records = new TlsRecordDecoder();
         String host = Objects.requireNonNullElse(hello.serverName(), "");
         OnDemandCertificates onDemand = certificate.onDemand(host);
         SslHandler engine;
         try {
             engine = onDemand == null
                     ? certificate.newHandler(ctx.alloc(), asks)
-                    : onDemand.newHandler(host, ClientAddresses.clientKey(ctx.channel()), ctx.alloc(), asks);
+                    : onDemand.newHandler(host, ctx.alloc(), asks);
+            if (engine == null && onDemand != null) {
+                CompletableFuture<Void> issued = onDemand.issue(host, ClientAddresses.clientKey(ctx.channel()), asks);
+                if (issued != null) {
+                    awaitCertificate(ctx, issued, bytes);
+                    return;
+                }
+            }
         } catch (RuntimeException | Error e) {
             bytes.release();
             throw e;
@@ -196,6 +213,8 @@ final class ClientHelloHandler extends SweepableHandler {
             refuse(ctx, HandshakeResult.NO_CERTIFICATE, UNRECOGNIZED_NAME);
             return;
         }
+        loop.memory().charge(Footprint.TLS + ClientHandshake.footprint(asks));
+        TlsRecordDecoder records = new TlsRecordDecoder();
         // Disable Netty's handshake timer. The event loop's periodic check enforces the timeout without needing a timer
         // per connection.
         engine.setHandshakeTimeoutMillis(0);
@@ -211,6 +230,36 @@ final class ClientHelloHandler extends SweepableHandler {
         ctx.fireChannelReadComplete();
         if (!ctx.isRemoved()) {
             pipeline.remove(this);
+        }
+    }
+
+    /** Suspends the handshake. The connection remains subject to the handshake timeout and the memory budget. */
+    private void awaitCertificate(ChannelHandlerContext ctx, CompletableFuture<Void> issued, ByteBuf bytes) {
+        gathered = ctx.alloc().directBuffer(bytes.readableBytes()).writeBytes(bytes);
+        awaitsCertificate = true;
+        over = false;
+        loop.addToSweep(this);
+        var unused = issued.whenCompleteAsync((done, failure) -> resume(ctx, failure), ctx.executor());
+        bytes.release();
+    }
+
+    /** Processes the ClientHello again, because the configuration may have changed during the wait. */
+    private void resume(ChannelHandlerContext ctx, @Nullable Throwable failure) {
+        ByteBuf bytes = gathered;
+        if (over || bytes == null || !ctx.channel().isActive()) {
+            return;
+        }
+        if (failure != null) {
+            exceptionCaught(ctx, failure);
+            return;
+        }
+        gathered = null;
+        over = true;
+        loop.removeFromSweep(this);
+        try {
+            serve(ctx, reader.hello(), bytes);
+        } catch (RuntimeException | Error e) {
+            exceptionCaught(ctx, e);
         }
     }
 

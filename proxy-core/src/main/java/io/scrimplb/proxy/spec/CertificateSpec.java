@@ -17,7 +17,8 @@ import java.util.function.Function;
  * @param chain the leaf certificate followed by any intermediates; must not be empty
  * @param key the RSA or EC private key, which is never displayed
  * @param issuer for a wildcard that clients reject, such as {@code *.lan}, issues the certificate that is presented
- *     instead for a host below the wildcard. It is called on event loops, must not block, and must use the same key
+ *     instead for a host below the wildcard. It must be thread-safe and use the same key. It must not block,
+ *     because QUIC handshakes call it on event loops
  */
 public record CertificateSpec(
         String name, List<X509Certificate> chain, PrivateKey key, Optional<Function<String, CertificateSpec>> issuer) {

@@ -1,5 +1,11 @@
 package io.scrimplb.proxy.tls;
 
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.Executor;
+import java.util.concurrent.CompletableFuture;
+import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.handler.codec.quic.QuicSslContext;
 import io.netty.handler.ssl.SslContext;
@@ -16,8 +22,10 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The certificates that a wildcard's {@link CertificateSpec#issuer} has issued during handshakes. Issuing costs one
- * signature, so it is done on the event loop. Clients choose the names, so both the rate and the cache are limited.
+ * The certificates that a wildcard's {@link CertificateSpec#issuer} has issued during handshakes. Clients choose the
+ * names, so both the rate and the cache are limited. A TCP handshake waits while a background thread issues its
+ * certificate. Netty cannot suspend a QUIC handshake while it selects the context, so a name that is first requested
+ * over QUIC is signed on the event loop. The lock is never held while signing.
  *
  * <p>Thread-safe. Handlers are created under the lock, so that another loop cannot release their context too early. An
  * existing handler keeps its context alive.
@@ -51,8 +59,7 @@ public final class OnDemandCertificates {
         /** The contexts for TCP, keyed by whether they request a client certificate. */
         final Map<Boolean, SslContext> tcp = new HashMap<>();
 
-        @Nullable
-        QuicSslContext quic;
+        volatile @Nullable QuicSslContext quic;
 
         Issued(CertificateSpec spec) {
             this.spec = spec;
@@ -69,6 +76,13 @@ public final class OnDemandCertificates {
     private final LongSupplier nanoTime;
     private final Map<String, Issued> cache = new LinkedHashMap<>(16, 0.75f, true);
     private final Map<Client, Integer> issuedByClient = new HashMap<>();
+    private final Map<String, CompletableFuture<Void>> pending = new HashMap<>();
+
+    /** Has one thread, which ends when it is idle, and at most {@link #MAX_ISSUED} tasks. */
+    private final Executor background = new ThreadPoolExecutor(
+            0, 1, PERIOD.toSeconds(), TimeUnit.SECONDS, new LinkedBlockingQueue<>(), new DefaultThreadFactory("certificate-issuer", true));
+
+    private boolean released;
     private int issuedInPeriod;
     private int issuedForQuic;
     private long periodStartNanos;
@@ -85,49 +99,76 @@ public final class OnDemandCertificates {
         this.periodStartNanos = nanoTime.getAsLong();
     }
 
+    /** Creates the TLS handler for a client connection, or returns null if {@link #issue} must be called first. */
+    public synchronized @Nullable SslHandler newHandler(String host, ByteBufAllocator allocator, boolean asksForCertificate) {
+        Issued issued = cache.get(host);
+        return issued == null ? null : tcpContext(issued, asksForCertificate).newHandler(allocator);
+    }
+
     /**
-     * Creates the TLS handler for a client connection, or returns null if a limit prevents issuing the certificate.
+     * Issues a certificate in the background. Concurrent handshakes for the same host share the work.
      *
      * @param client the key of the client's IPv4 address or IPv6 network
+     * @return a future that completes once the certificate is cached, or null if a limit prevents issuing it
      */
-    public synchronized @Nullable SslHandler newHandler(
-            String host, long client, ByteBufAllocator allocator, boolean asksForCertificate) {
-        Issued issued = findOrIssue(host, new Client(client, false));
-        if (issued == null) {
-            return null;
+    public synchronized @Nullable CompletableFuture<Void> issue(String host, long client, boolean asksForCertificate) {
+        if (cache.containsKey(host)) {
+            return CompletableFuture.completedFuture(null);
         }
-        SslContext context = issued.tcp.computeIfAbsent(
+        if (!pending.containsKey(host) && pending.size() < MAX_ISSUED && admit(new Client(client, false))) {
+            pending.put(host, CompletableFuture.runAsync(() -> issueForTcp(host, asksForCertificate), background));
+        }
+        return pending.get(host);
+    }
+
+    private void issueForTcp(String host, boolean asksForCertificate) {
+        try {
+            Issued issued = new Issued(issuer.apply(host));
+            tcpContext(issued, asksForCertificate);
+            store(host, issued);
+        } finally {
+            synchronized (this) {
+                pending.remove(host);
+            }
+        }
+    }
+
+    private SslContext tcpContext(Issued issued, boolean asksForCertificate) {
+        return issued.tcp.computeIfAbsent(
                 asksForCertificate,
                 asks -> asks
                         ? contexts.askingContext(issued.spec, protocols)
                         : contexts.onDemandContext(issued.spec, protocols));
-        return context.newHandler(allocator);
     }
 
     /** Returns the context for a QUIC handshake, or null if a limit prevents issuing the certificate. */
-    synchronized @Nullable QuicSslContext quicContext(String host, long client) {
-        Issued issued = findOrIssue(host, new Client(client, true));
-        if (issued == null) {
-            return null;
+    @Nullable QuicSslContext quicContext(String host, long client) {
+        Issued issued;
+        synchronized (this) {
+            issued = cache.get(host);
+            if (issued == null && !admit(new Client(client, true))) {
+                return null;
+            }
         }
+        if (issued == null) {
+            issued = new Issued(issuer.apply(host));
+            store(host, issued);
+        }
+        // If two loops both create a context, the garbage collector frees the spare one.
         if (issued.quic == null) {
             issued.quic = QuicContexts.builder(issued.spec).build();
         }
         return issued.quic;
     }
 
-    private @Nullable Issued findOrIssue(String host, Client client) {
-        Issued issued = cache.get(host);
-        if (issued == null && admit(client)) {
-            issued = new Issued(issuer.apply(host));
-            cache.put(host, issued);
-            if (cache.size() > MAX_CACHED) {
-                var oldestFirst = cache.values().iterator();
-                oldestFirst.next().release();
-                oldestFirst.remove();
-            }
+    private synchronized void store(String host, Issued issued) {
+        if (released || cache.putIfAbsent(host, issued) != null) {
+            issued.release();
+        } else if (cache.size() > MAX_CACHED) {
+            var oldestFirst = cache.values().iterator();
+            oldestFirst.next().release();
+            oldestFirst.remove();
         }
-        return issued;
     }
 
     private boolean admit(Client client) {
@@ -150,6 +191,7 @@ public final class OnDemandCertificates {
     }
 
     synchronized void release() {
+        released = true;
         cache.values().forEach(Issued::release);
         cache.clear();
     }

@@ -1,5 +1,11 @@
 package io.scrimplb.proxy.behaviour;
 
+import java.net.Socket;
+import javax.net.ssl.SSLContext;
+import java.nio.ByteBuffer;
+import java.util.concurrent.Semaphore;
+import java.util.Optional;
+import io.netty.util.internal.ThreadExecutorMap;
 import static io.scrimplb.testing.Patience.PATIENCE;
 import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static io.scrimplb.testing.Patience.PROMPTLY;
@@ -119,6 +125,39 @@ final class TlsTest {
         assertThat(TlsClient.asking("unknown.example").shown(address))
                 .isEqualTo(EC.chain().get(0));
         assertThat(TlsClient.asking("").shown(address)).isEqualTo(EC.chain().get(0));
+    }
+
+    @EveryEngine
+    void aHandshakeWaitsForItsCertificateOutsideTheEventLoop(TlsEngine engine) throws Exception {
+        CertificateSpec issued = TestAuthority.SHARED.ec("any.apps.example");
+        Semaphore signatures = new Semaphore(1);
+        proxy.by(engine);
+        InetSocketAddress address = start(secure(new CertificateSpec("wildcard", EC.chain(), EC.key(), Optional.of(host -> {
+            assertThat((Object) ThreadExecutorMap.currentExecutor()).isNull();
+            signatures.acquireUninterruptibly();
+            return issued;
+        }))));
+        assertThat(TlsClient.asking("any.apps.example").shown(address)).isEqualTo(issued.chain().get(0));
+
+        ExecutorService client = Executors.newSingleThreadExecutor();
+        Future<Object> waiting = client.submit(() -> TlsClient.asking("slow.apps.example").shown(address));
+        try {
+            await().until(signatures::hasQueuedThreads);
+            assertThat(TlsClient.asking("any.apps.example").shown(address)).isEqualTo(issued.chain().get(0));
+
+            try (Socket flooding = new Socket(address.getAddress(), address.getPort())) {
+                var hello = ByteBuffer.allocate(65 * 1024);
+                var tls = SSLContext.getDefault().createSSLEngine("slow.apps.example", 443);
+                tls.setUseClientMode(true);
+                tls.wrap(ByteBuffer.allocate(0), hello);
+                flooding.getOutputStream().write(hello.array());
+                awaitResult(HandshakeResult.MALFORMED, 1);
+            }
+        } finally {
+            signatures.release();
+            client.shutdown();
+        }
+        assertThat(waiting.get()).isEqualTo(issued.chain().get(0));
     }
 
     @EveryEngine

@@ -30,7 +30,11 @@ class OnDemandCertificatesTest {
     }
 
     private boolean isServed(String host, long client) {
-        SslHandler handler = certificates.newHandler(host, client, ByteBufAllocator.DEFAULT, false);
+        var issued = certificates.issue(host, client, false);
+        if (issued != null) {
+            issued.join();
+        }
+        SslHandler handler = certificates.newHandler(host, ByteBufAllocator.DEFAULT, false);
         if (handler != null) {
             ReferenceCountUtil.release(handler.engine());
         }
@@ -86,7 +90,7 @@ class OnDemandCertificatesTest {
         assertThat(isServed("any.lan", 1)).isTrue();
 
         var engine = certificates
-                .newHandler("any.lan", 1, ByteBufAllocator.DEFAULT, true)
+                .newHandler("any.lan", ByteBufAllocator.DEFAULT, true)
                 .engine();
         assertThat(engine.getWantClientAuth()).isTrue();
         ReferenceCountUtil.release(engine);
