@@ -12,9 +12,16 @@ import java.util.List;
  * @param takesAway one-line warnings about the effects on clients
  * @param letsIn whether the removal unblocks endpoints with different access filters, such as an endpoint without a
  *     password
+ * @param localHttps whether a local name, such as {@code nas.lan}, is served over HTTPS
  */
 public record Placement(
-        long number, State state, List<String> urls, List<String> notes, List<String> takesAway, boolean letsIn) {
+        long number,
+        State state,
+        List<String> urls,
+        List<String> notes,
+        List<String> takesAway,
+        boolean letsIn,
+        boolean localHttps) {
     /** The status of the application at the load balancer. */
     public enum State {
         /** The application has no conflicts but is not served yet. */
@@ -36,6 +43,6 @@ public record Placement(
 
     /** Creates a placement with no effects for the user to confirm. */
     public Placement(long number, State state, List<String> urls, List<String> notes) {
-        this(number, state, urls, notes, List.of(), false);
+        this(number, state, urls, notes, List.of(), false, false);
     }
 }

@@ -121,7 +121,8 @@ public sealed interface WireMessage {
                     Report.of(placement.urls()).problems(),
                     Report.of(placement.notes()).problems(),
                     Report.of(placement.takesAway()).problems(),
-                    placement.letsIn());
+                    placement.letsIn(),
+                    placement.localHttps());
         }
     }
 

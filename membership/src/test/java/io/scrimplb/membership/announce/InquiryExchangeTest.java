@@ -70,6 +70,7 @@ class InquiryExchangeTest {
                 List.of("http://blog.test/"),
                 List.of(),
                 List.of("old loses http://blog.test/ to blog"),
+                true,
                 true);
 
         balancer.received(from(WEB, TOKEN), codec.encode(new WireMessage.Answer(served)), 0);

@@ -1,22 +1,22 @@
 package io.scrimplb.proxy.tls;
 
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.Executor;
-import java.util.concurrent.CompletableFuture;
-import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.handler.codec.quic.QuicSslContext;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.ReferenceCountUtil;
+import io.netty.util.concurrent.DefaultThreadFactory;
 import io.scrimplb.proxy.spec.CertificateSpec;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -80,7 +80,12 @@ public final class OnDemandCertificates {
 
     /** Has one thread, which ends when it is idle, and at most {@link #MAX_ISSUED} tasks. */
     private final Executor background = new ThreadPoolExecutor(
-            0, 1, PERIOD.toSeconds(), TimeUnit.SECONDS, new LinkedBlockingQueue<>(), new DefaultThreadFactory("certificate-issuer", true));
+            0,
+            1,
+            PERIOD.toSeconds(),
+            TimeUnit.SECONDS,
+            new LinkedBlockingQueue<>(),
+            new DefaultThreadFactory("certificate-issuer", true));
 
     private boolean released;
     private int issuedInPeriod;
@@ -100,7 +105,8 @@ public final class OnDemandCertificates {
     }
 
     /** Creates the TLS handler for a client connection, or returns null if {@link #issue} must be called first. */
-    public synchronized @Nullable SslHandler newHandler(String host, ByteBufAllocator allocator, boolean asksForCertificate) {
+    public synchronized @Nullable SslHandler newHandler(
+            String host, ByteBufAllocator allocator, boolean asksForCertificate) {
         Issued issued = cache.get(host);
         return issued == null ? null : tcpContext(issued, asksForCertificate).newHandler(allocator);
     }
@@ -142,7 +148,8 @@ public final class OnDemandCertificates {
     }
 
     /** Returns the context for a QUIC handshake, or null if a limit prevents issuing the certificate. */
-    @Nullable QuicSslContext quicContext(String host, long client) {
+    @Nullable
+    QuicSslContext quicContext(String host, long client) {
         Issued issued;
         synchronized (this) {
             issued = cache.get(host);

@@ -1,11 +1,5 @@
 package io.scrimplb.proxy.behaviour;
 
-import java.net.Socket;
-import javax.net.ssl.SSLContext;
-import java.nio.ByteBuffer;
-import java.util.concurrent.Semaphore;
-import java.util.Optional;
-import io.netty.util.internal.ThreadExecutorMap;
 import static io.scrimplb.testing.Patience.PATIENCE;
 import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static io.scrimplb.testing.Patience.PROMPTLY;
@@ -13,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.netty.util.internal.ThreadExecutorMap;
 import io.scrimplb.proxy.ProxyOptions.TlsEngine;
 import io.scrimplb.proxy.partners.HttpEndpoint;
 import io.scrimplb.proxy.partners.RawClient;
@@ -26,15 +21,20 @@ import io.scrimplb.proxy.telemetry.HandshakeResult;
 import io.scrimplb.proxy.telemetry.ListenerCounters;
 import io.scrimplb.testing.TestSize;
 import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLHandshakeException;
 import org.junit.jupiter.api.Test;
@@ -132,18 +132,22 @@ final class TlsTest {
         CertificateSpec issued = TestAuthority.SHARED.ec("any.apps.example");
         Semaphore signatures = new Semaphore(1);
         proxy.by(engine);
-        InetSocketAddress address = start(secure(new CertificateSpec("wildcard", EC.chain(), EC.key(), Optional.of(host -> {
-            assertThat((Object) ThreadExecutorMap.currentExecutor()).isNull();
-            signatures.acquireUninterruptibly();
-            return issued;
-        }))));
-        assertThat(TlsClient.asking("any.apps.example").shown(address)).isEqualTo(issued.chain().get(0));
+        InetSocketAddress address =
+                start(secure(new CertificateSpec("wildcard", EC.chain(), EC.key(), Optional.of(host -> {
+                    assertThat((Object) ThreadExecutorMap.currentExecutor()).isNull();
+                    signatures.acquireUninterruptibly();
+                    return issued;
+                }))));
+        assertThat(TlsClient.asking("any.apps.example").shown(address))
+                .isEqualTo(issued.chain().get(0));
 
         ExecutorService client = Executors.newSingleThreadExecutor();
-        Future<Object> waiting = client.submit(() -> TlsClient.asking("slow.apps.example").shown(address));
+        Future<Object> waiting =
+                client.submit(() -> TlsClient.asking("slow.apps.example").shown(address));
         try {
             await().until(signatures::hasQueuedThreads);
-            assertThat(TlsClient.asking("any.apps.example").shown(address)).isEqualTo(issued.chain().get(0));
+            assertThat(TlsClient.asking("any.apps.example").shown(address))
+                    .isEqualTo(issued.chain().get(0));
 
             try (Socket flooding = new Socket(address.getAddress(), address.getPort())) {
                 var hello = ByteBuffer.allocate(65 * 1024);

@@ -1,6 +1,5 @@
 package io.scrimplb.app.it;
 
-import java.nio.file.attribute.PosixFilePermissions;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -8,6 +7,7 @@ import io.scrimplb.app.core.certificates.TestCertificateAuthority;
 import io.scrimplb.testing.Part;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
@@ -99,8 +99,11 @@ class HostSystemIT {
                       listen-port: %2$d
                       addresses: "127.0.0.1:%3$d"
                       filters: [{allow: ["file:%1$s/srv/lists/office"]}]
-                """.formatted(directory, port, rig.closing(TestEndpoint.named("blog")).port()));
-        rig.scrimp("lb", "-c", file.toString()).under(List.of(withoutPrivileges.split(" "))).start();
+                """.formatted(
+                        directory, port, rig.closing(TestEndpoint.named("blog")).port()));
+        rig.scrimp("lb", "-c", file.toString())
+                .under(List.of(withoutPrivileges.split(" ")))
+                .start();
 
         String request = "curl -qsf --noproxy '*' http://127.0.0.1:" + port;
         Waiting.until("the list admits the client", () -> shell(request).awaitExit() == 0);

@@ -11,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -76,6 +77,10 @@ class LocalCaIT {
         assertThat(succeed(rig.scrimp("add", "-c", file, "wiki=3000,wiki.lan").under(home)))
                 .doesNotContain("scrimp ca")
                 .contains("wiki is served at https://wiki.lan/" + (acme ? "\n" : ", http://wiki.lan/"));
+        List<String> terminal = new ArrayList<>(home);
+        terminal.addAll(List.of("bash", "-c", "exec script -qec \"${*@Q}\" /dev/null", "bash"));
+        assertThat(succeed(rig.scrimp("add", "-c", file, "nas=3000,nas.lan").under(terminal)))
+                .contains("If clients do not trust the certificate for a local name, run 'scrimp ca'");
         String status = succeed(rig.scrimp("status", "--json", "-c", file).under(home));
         assertThat(new ObjectMapper().readTree(status).get("problems")).isEmpty();
         succeed(rig.scrimp("doctor", "-c", file).under(home));

@@ -331,10 +331,11 @@ public final class ExternalLists implements AutoCloseable {
 
     /** Sets heap aside for the next contents of a file, so that files can be read without waiting for each other. */
     private synchronized void reserve(WatchedList list, long bytes) throws IOException {
-        long left = heapBytes - lists.values().stream()
-                .filter(other -> other.name.kind() == Kind.FILE && other != list)
-                .mapToLong(other -> other.reservations.stream().reduce(other.memoryBytes(), Math::max))
-                .sum();
+        long left = heapBytes
+                - lists.values().stream()
+                        .filter(other -> other.name.kind() == Kind.FILE && other != list)
+                        .mapToLong(other -> other.reservations.stream().reduce(other.memoryBytes(), Math::max))
+                        .sum();
         if (bytes > left) {
             throw ListFile.needsMoreThan(left);
         }

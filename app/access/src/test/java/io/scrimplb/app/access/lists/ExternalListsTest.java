@@ -1,9 +1,9 @@
 package io.scrimplb.app.access.lists;
 
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.scrimplb.app.core.config.AllowedDirs;
 import io.scrimplb.app.core.process.ManualWorker;
@@ -340,7 +340,9 @@ class ExternalListsTest {
                 print('blocked')
                 sys.stdin.read()
                 """;
-        Process holder = new ProcessBuilder("env", "python3", "-uc", holdLease).directory(directory.toFile()).start();
+        Process holder = new ProcessBuilder("env", "python3", "-uc", holdLease)
+                .directory(directory.toFile())
+                .start();
         try {
             assumeTrue("leased".equals(holder.inputReader().readLine()), "needs Python and file leases");
             bindWithoutWaiting(blocked);
@@ -361,7 +363,8 @@ class ExternalListsTest {
 
     @Test
     void filesThatAreReadTogetherShareTheMemoryLimit() throws Exception {
-        List<String> addresses = IntStream.range(0, 150).mapToObj(i -> "10.0.0." + i).toList();
+        List<String> addresses =
+                IntStream.range(0, 150).mapToObj(i -> "10.0.0." + i).toList();
         bind(new AllowSpec(List.of(
                 "file:" + Files.write(directory.resolve("first"), addresses),
                 "file:" + Files.write(directory.resolve("second"), addresses))));

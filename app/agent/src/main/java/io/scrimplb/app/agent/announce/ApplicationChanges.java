@@ -438,7 +438,8 @@ public final class ApplicationChanges implements MembershipEvents {
         notes.addAll(further);
         notes.addAll(announcer.silent(name));
         announcer.drains().reports().drainReminder(name).ifPresent(notes::add);
-        return new Placement(served.number(), served.state(), served.urls(), notes);
+        return new Placement(
+                served.number(), served.state(), served.urls(), notes, List.of(), false, served.localHttps());
     }
 
     /** Sends an inquiry to a load balancer. A {@code SERVING} inquiry is repeated until the application is served. */

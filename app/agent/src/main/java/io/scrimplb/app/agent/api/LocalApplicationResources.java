@@ -84,11 +84,13 @@ public final class LocalApplicationResources {
      * The response to a request that added or changed an application.
      *
      * @param replaces the application's previous target and routes, if they have changed
+     * @param localHttps see {@link Placement#localHttps}
      */
     public record Added(
             Optional<String> replaces,
             @JsonUnwrapped Confirmation.Report effects,
             List<String> urls,
+            boolean localHttps,
             List<String> notes,
             String definedIn) {}
 
@@ -215,7 +217,13 @@ public final class LocalApplicationResources {
         log.info("{} saved the application {} in {}", request.caller().name(), change.name(), path);
         return Reply.json(
                 200,
-                new Added(change.replaces(), Confirmation.Report.of(effects), served.urls(), served.notes(), path));
+                new Added(
+                        change.replaces(),
+                        Confirmation.Report.of(effects),
+                        served.urls(),
+                        served.localHttps(),
+                        served.notes(),
+                        path));
     }
 
     @FunctionalInterface

@@ -10,7 +10,6 @@ import io.scrimplb.app.agent.api.LocalApplicationResources.EditRequest;
 import io.scrimplb.app.agent.api.LocalApplicationResources.Removed;
 import io.scrimplb.app.core.api.Confirmation.Preview;
 import io.scrimplb.app.core.api.ReloadResource;
-import io.scrimplb.app.core.certificates.CertificateNames;
 import io.scrimplb.app.core.cli.AdminClient;
 import io.scrimplb.app.core.cli.CommandContext;
 import io.scrimplb.app.core.cli.CommandFailure;
@@ -182,11 +181,8 @@ public record ApplicationCommands(CommandContext context) {
         printNotes(added.effects().takesAway());
         printNotes(added.notes());
         context.hint("It is defined in " + added.definedIn());
-        for (String url : added.urls()) {
-            if (url.startsWith("https:") && CertificateNames.isLocal(url.replaceFirst("^https://([^:/]+).*", "$1"))) {
-                context.hint("If clients do not trust the certificate for a local name, run 'scrimp ca'");
-                break;
-            }
+        if (added.localHttps()) {
+            context.hint("If clients do not trust the certificate for a local name, run 'scrimp ca'");
         }
     }
 

@@ -1,13 +1,13 @@
 package io.scrimplb.app.agent.containers;
 
-import io.scrimplb.app.model.schema.ScalarTypes;
-import io.scrimplb.app.model.schema.ValueType.ScalarType;
 import io.scrimplb.app.agent.config.DockerConfig;
 import io.scrimplb.app.agent.containers.TraefikDefinitions.Definition;
 import io.scrimplb.app.agent.containers.TraefikLabels.Router;
 import io.scrimplb.app.agent.containers.engine.Container;
 import io.scrimplb.app.model.schema.BadValueException;
 import io.scrimplb.app.model.schema.NetworkTypes;
+import io.scrimplb.app.model.schema.ScalarTypes;
+import io.scrimplb.app.model.schema.ValueType.ScalarType;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -210,7 +210,8 @@ record TraefikNeighbours(Map<String, List<Definition>> middlewares, List<Neighbo
     /** Returns conditions for the prefixes of {@code inner} that can end within a segment on a route of {@code outer}. */
     private static List<Map<String, String>> partialSegments(TraefikRule inner, TraefikRule outer) {
         Set<String> paths = new TreeSet<>(inner.paths());
-        paths.removeIf(path -> path.endsWith("/") || outer.paths().contains(path) || isInvalid(ScalarTypes.PATH_PREFIX, path));
+        paths.removeIf(
+                path -> path.endsWith("/") || outer.paths().contains(path) || isInvalid(ScalarTypes.PATH_PREFIX, path));
         Set<String> hosts = new TreeSet<>(inner.domains());
         if (hosts.removeIf(host -> isInvalid(NetworkTypes.DOMAIN_OR_ADDRESS, host)) && hosts.isEmpty()) {
             return List.of();

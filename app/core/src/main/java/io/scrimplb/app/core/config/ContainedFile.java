@@ -1,22 +1,22 @@
 package io.scrimplb.app.core.config;
 
-import java.security.SecureRandom;
-import java.nio.file.NoSuchFileException;
-import java.nio.file.AccessDeniedException;
 import io.scrimplb.app.model.problem.Problem;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.OpenOption;
 import java.nio.file.Path;
 import java.nio.file.SecureDirectoryStream;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
+import java.security.SecureRandom;
 import java.util.Set;
 
 /**
@@ -156,7 +156,8 @@ public final class ContainedFile {
 
     /** Checks the type of a file before it is opened, because opening a named pipe would block. */
     private static void requireRegularFile(Path file) throws IOException {
-        if (!Files.readAttributes(file, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS).isRegularFile()) {
+        if (!Files.readAttributes(file, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS)
+                .isRegularFile()) {
             throw new RefusedException(NOT_REGULAR);
         }
     }

@@ -14,7 +14,8 @@ import org.junit.jupiter.api.io.TempDir;
 class ContainedFileTest {
     @Test
     @EnabledOnOs(OS.LINUX)
-    void aFileOpenedByItsPathIsRefusedIfADirectoryHasBecomeALink(@TempDir Path root, @TempDir Path outside) throws Exception {
+    void aFileOpenedByItsPathIsRefusedIfADirectoryHasBecomeALink(@TempDir Path root, @TempDir Path outside)
+            throws Exception {
         Path directory = Files.createDirectory(root.resolve("lists")).toRealPath();
         Path file = Files.writeString(directory.resolve("list"), "public");
         assertThat(Channels.newInputStream(ContainedFile.openAndVerify(file))).hasContent("public");

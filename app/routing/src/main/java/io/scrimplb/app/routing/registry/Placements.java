@@ -1,5 +1,6 @@
 package io.scrimplb.app.routing.registry;
 
+import io.scrimplb.app.core.certificates.CertificateNames;
 import io.scrimplb.app.model.application.Effects;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.model.problem.Problem;
@@ -119,7 +120,7 @@ record Placements(Plan plan, ApplicationTable applications, OfferIntake intake, 
                     "requests are shared with other endpoints that have the same application name; 'scrimp status' lists them");
         }
         notes.addAll(plan.localHttpsNotes(Set.of(name)));
-        return new Placement(number, Placement.State.SERVED, urls(name, first(routes), isOpen), notes);
+        return served(number, name, first(routes), isOpen, notes);
     }
 
     /**
@@ -178,7 +179,7 @@ record Placements(Plan plan, ApplicationTable applications, OfferIntake intake, 
 
     private static Placement placement(long number, Effects effects, boolean letsIn) {
         Placement.State state = effects.needsConfirmation() ? Placement.State.TO_CONFIRM : Placement.State.FREE;
-        return new Placement(number, state, List.of(), effects.others(), effects.takesAway(), letsIn);
+        return new Placement(number, state, List.of(), effects.others(), effects.takesAway(), letsIn, false);
     }
 
     /**
@@ -215,8 +216,9 @@ record Placements(Plan plan, ApplicationTable applications, OfferIntake intake, 
                 .toList();
     }
 
-    /** Returns the URLs of an application's routes, starting with those that {@link LocalHttpsRoutes} has added. */
-    private List<String> urls(String name, List<Route> routes, Predicate<ListenPort> isOpen) {
+    /** Reports the URLs of an application's routes, starting with those that {@link LocalHttpsRoutes} has added. */
+    private Placement served(
+            long number, String name, List<Route> routes, Predicate<ListenPort> isOpen, List<String> notes) {
         ClaimPolicy policy = plan.policy().operator().claims();
         int httpsPort = policy.tls().httpsPort();
         List<String> urls = new ArrayList<>();
@@ -227,13 +229,19 @@ record Placements(Plan plan, ApplicationTable applications, OfferIntake intake, 
                 urls.add(new Route(route.kind(), httpsPort, route.host(), route.path()).url(true));
             }
         }
-        urls.addAll(routes.stream().map(this::url).toList());
-        return urls.subList(0, Math.min(urls.size(), MAX_ROUTES));
+        boolean localHttps = !urls.isEmpty()
+                || routes.stream()
+                        .anyMatch(route -> route.kind() == Route.Kind.HTTP
+                                && decrypts(route)
+                                && CertificateNames.isLocal(route.host()));
+        routes.forEach(route -> urls.add(route.url(decrypts(route))));
+        List<String> listed = urls.subList(0, Math.min(urls.size(), MAX_ROUTES));
+        return new Placement(number, Placement.State.SERVED, listed, notes, List.of(), false, localHttps);
     }
 
-    private String url(Route route) {
+    private boolean decrypts(Route route) {
         PortUsage port = applications.claims().ports().get(ListenPort.of(route));
-        return route.url(port != null && port.decrypts());
+        return port != null && port.decrypts();
     }
 
     /**

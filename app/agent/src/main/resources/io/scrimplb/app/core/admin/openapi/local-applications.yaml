@@ -107,6 +107,7 @@ components:
             properties:
               message: {type: string}
               urls: {type: array, items: {type: string}, description: Where clients reach an application that was added}
+              local-https: {type: boolean, description: "True if a local name, such as nas.lan, is served over HTTPS"}
               notes: {type: array, items: {type: string}}
               replaces: {type: string, description: The former target and routes of the application}
               defined-in: {type: string, description: The file that was written}
