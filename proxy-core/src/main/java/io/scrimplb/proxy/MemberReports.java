@@ -59,6 +59,9 @@ public final class MemberReports {
     /** The endpoints that {@link #tryStandbys} is probing right now, tracked so that none is probed twice at once. */
     private final Set<EndpointState> tried = ConcurrentHashMap.newKeySet();
 
+    /** The {@link System#nanoTime()} at which {@link #keepAwake} expires. Guarded by {@code this}. */
+    private long awakeUntilNanos = System.nanoTime();
+
     MemberReports(EventLoops loops, Supplier<CompiledSpec> current, EndpointTrials trials, Prober prober) {
         this.trials = trials;
         this.prober = prober;
@@ -89,17 +92,12 @@ public final class MemberReports {
         });
     }
 
-    /** Returns whether any application must be woken before it can serve a request. */
-    public boolean hasSleepingApplication() {
-        CompiledSpec spec = current.get();
-        Set<String> sleeping = new HashSet<>();
-        spec.forEachEndpoint(endpoint -> {
-            if (endpoint.state().health().hold() == Hold.SLEEPING) {
-                sleeping.add(endpoint.key().upstream());
-            }
-        });
-        return sleeping.stream()
-                .anyMatch(name -> spec.upstream(name).endpoints().stream().noneMatch(Endpoint::fit));
+    /**
+     * For the given time, makes {@link #usage} report a waiting request to each member whose endpoints a new request
+     * could need. The members then start their sleeping applications, and keep the other applications awake.
+     */
+    public synchronized void keepAwake(Duration time) {
+        awakeUntilNanos = System.nanoTime() + time.toNanos();
     }
 
     /** Discards the reports of all members except the given members. */
@@ -156,13 +154,14 @@ public final class MemberReports {
         Map<String, List<Endpoint>> earlier = withdrawn.stream()
                 .filter(endpoint -> endpoint.key().member().equals(member) && !hasFinished(endpoint))
                 .collect(Collectors.groupingBy(endpoint -> endpoint.key().upstream()));
+        boolean keepAwake = System.nanoTime() - awakeUntilNanos < 0;
         Map<String, UpstreamUsage> usage = new HashMap<>();
         spec.endpointsOf(member).stream()
                 .filter(endpoint -> upstreams.contains(upstreamOf(endpoint)))
                 .collect(Collectors.groupingBy(endpoint -> endpoint.key().upstream()))
                 .forEach((name, present) -> usage.put(
                         UpstreamSpec.localName(name),
-                        UpstreamUsage.of(spec.upstream(name), present, earlier.getOrDefault(name, List.of()))));
+                        UpstreamUsage.of(spec.upstream(name), present, earlier.getOrDefault(name, List.of()), keepAwake)));
         return usage;
     }
 

@@ -478,14 +478,6 @@ public final class ProxyEngine implements ProxyServer {
         return context.snapshot().revision();
     }
 
-    /**
-     * Records that another proxy has taken over the ports. {@link #drain} then redirects the clients that wait for a
-     * paused or sleeping application to that proxy.
-     */
-    public void markReplaced() {
-        context.markReplaced();
-    }
-
     @Override
     public boolean drain(Duration limit, boolean hurry) {
         long deadline = System.nanoTime() + limit.toNanos();
@@ -496,14 +488,6 @@ public final class ProxyEngine implements ProxyServer {
             }
             listeners.drain();
             boundAddresses = Map.of();
-        }
-        if (context.isReplaced()) {
-            // Let the idle connections close first. Otherwise, a proxy in front of this one would send a redirected
-            // request back here on each connection in its pool.
-            long closingNanos = context.firstRequestNanos()
-                    + Duration.ofMillis(3 * Loop.SWEEP_MILLIS).toNanos();
-            awaitIdle(System.nanoTime() + Math.min(closingNanos, limit.toNanos() / 2));
-            members.abandonHolds();
         }
         return awaitIdle(deadline);
     }

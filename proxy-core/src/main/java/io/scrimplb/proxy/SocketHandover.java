@@ -70,22 +70,6 @@ public final class SocketHandover {
     }
 
     /**
-     * Temporarily stops accepting TCP connections. The kernel queues incoming connections until the new proxy accepts
-     * them. Call this after {@link #offer}.
-     *
-     * @param limit the time after which this proxy resumes accepting connections
-     */
-    public void leaveNewConnections(Duration limit) {
-        synchronized (lock) {
-            listeners.forEachOpen((address, port) -> {
-                if (port instanceof ListeningSockets sockets) {
-                    sockets.pause(limit);
-                }
-            });
-        }
-    }
-
-    /**
      * Marks the listening sockets at the given addresses as shared with another process. All other sockets are marked
      * as not shared.
      */

@@ -48,8 +48,9 @@ public record UpstreamUsage(String upstream, int waiting, long activity, List<Of
      *
      * @param present the member's endpoints in the current spec
      * @param withdrawn the member's endpoints that were removed from the spec but may still have requests in flight
+     * @param keepAwake whether {@link MemberReports#keepAwake} is in effect
      */
-    static UpstreamUsage of(Upstream upstream, List<Endpoint> present, List<Endpoint> withdrawn) {
+    static UpstreamUsage of(Upstream upstream, List<Endpoint> present, List<Endpoint> withdrawn, boolean keepAwake) {
         List<OfEndpoint> all = new ArrayList<>();
         long activity = 0;
         for (Endpoint endpoint : present) {
@@ -64,7 +65,9 @@ public record UpstreamUsage(String upstream, int waiting, long activity, List<Of
                 endpoint -> all.add(of(endpoint, endpoint.state().retired() ? Role.WITHDRAWN : Role.SERVING)));
         boolean inService =
                 present.stream().anyMatch(endpoint -> !endpoint.state().health().outOfService());
-        return new UpstreamUsage(upstream.name(), inService ? upstream.queue().size() : 0, activity, all);
+        boolean needed = keepAwake && (upstream.isHeld() || present.stream().anyMatch(Endpoint::fit));
+        int waiting = Math.max(upstream.queue().size(), needed ? 1 : 0);
+        return new UpstreamUsage(upstream.name(), inService ? waiting : 0, activity, all);
     }
 
     private static OfEndpoint of(Endpoint endpoint, Role role) {

@@ -302,9 +302,6 @@ public final class Exchange {
         search.begin(among, snapshot().connectTimeout(upstream), from.peer(), from.listener(), head.hasBody());
         search.describe(head, proxies());
         facts.inTree(from.listener().forParents(), upstream, accounting.clientAddress(), trusted);
-        if (upstream.isHeld() && !facts.fromParent && !(from instanceof SubrequestStream)) {
-            facts.recordRetryLocation(head);
-        }
         facts.addScriptContext(head, from.peer(), upstream);
         try {
             boolean oneRequest = search.usesConnectionOnce(head, facts.connectionLogin || from.bound() != null);
@@ -458,7 +455,7 @@ public final class Exchange {
         } else if (!search.isConnecting() && !search.awaitPort(this::useAgain)) {
             LocalReply failure = search.waitOrGiveUp(this::recheckQueued);
             if (failure != null) {
-                giveUp(failure);
+                reply(failure);
             }
         }
     }
@@ -467,32 +464,10 @@ public final class Exchange {
         Upstream latest = search.latestUpstream();
         LocalReply failure = search.reasonToStopWaiting(latest);
         if (failure != null) {
-            giveUp(failure);
+            reply(failure);
         } else if (latest != null && search.takeTurn(latest)) {
             tryNextEndpoint();
         }
-    }
-
-    /**
-     * Answers a request that found no endpoint. A replaced proxy cannot wake a sleeping application, so it asks the
-     * client to repeat the request on a new connection, which reaches the new proxy.
-     */
-    private void giveUp(LocalReply failure) {
-        if (!resources.context().isReplaced()
-                || facts.retryLocation.isEmpty()
-                || !failure.equals(LocalReply.START_FAILED)) {
-            reply(failure);
-            return;
-        }
-        // Add the location last, because a rewrite filter would treat it as a path of the application.
-        LocalReply redirect = filtered(LocalReply.of(307))
-                .withHeader("Location", facts.retryLocation)
-                .withHeader("Cache-Control", "no-store");
-        ClientStream to = client();
-        to.refuseNewStreams();
-        accounting.replied(redirect.status());
-        to.reply(redirect, facts, false);
-        finish(redirect.cause());
     }
 
     private void use(Endpoint chosen) {

@@ -104,9 +104,6 @@ public final class RequestFacts {
     /** The client's {@code Upgrade} value, or empty if no upgrade was requested. */
     String upgrade = "";
 
-    /** The {@code Location} that makes the client repeat this request, or empty if none was recorded. */
-    String retryLocation = "";
-
     /** Whether a parent in a tree of load balancers sent the request. */
     boolean fromParent;
 
@@ -130,17 +127,6 @@ public final class RequestFacts {
         if (trusted) {
             forwardedClient = ClientPeer.literal(client).getBytes(StandardCharsets.US_ASCII);
             treeClient = fromParent || to.levelsBelow() > 0 ? forwardedClient : null;
-        }
-    }
-
-    /** Sets {@link #retryLocation}, except for WebSocket and gRPC clients, which do not follow redirects. */
-    void recordRetryLocation(RequestHead head) {
-        String type = head.firstValue("content-type");
-        String target = RequestPath.encodeNonAscii(head.text(head.pathStart, head.targetEnd));
-        if (target.startsWith("/") && !head.upgrade && (type == null || !type.startsWith("application/grpc"))) {
-            // Name only the last segment, because a proxy in front of this one may have removed a prefix of the path.
-            int query = target.indexOf('?');
-            retryLocation = "." + target.substring(target.lastIndexOf('/', query < 0 ? target.length() : query));
         }
     }
 
@@ -182,7 +168,6 @@ public final class RequestFacts {
     /** Returns the heap used by the fields whose size the client controls. */
     int keptBytes() {
         return upgrade.length()
-                + retryLocation.length()
                 + requestEdits.bytes()
                 + responseEdits.bytes()
                 + (rewritten == null ? 0 : rewritten.keptBytes())
@@ -205,7 +190,6 @@ public final class RequestFacts {
         rewritten = null;
         destination = null;
         upgrade = "";
-        retryLocation = "";
         requestEdits.clear();
         responseEdits.clear();
     }

@@ -24,7 +24,6 @@ public final class ProxyContext {
     private final EndpointTrials trials = new EndpointTrials();
     private volatile NetworkSet parents = NetworkSet.NONE;
     private volatile boolean draining;
-    private volatile boolean replaced;
     private volatile long routesExpireNanos = System.nanoTime() + Long.MAX_VALUE / 2;
     private final long firstRequestNanos;
     private volatile long lastRequestNanos;
@@ -93,15 +92,6 @@ public final class ProxyContext {
      */
     public boolean draining() {
         return draining;
-    }
-
-    /** Returns whether another proxy now accepts the connections on this proxy's ports. */
-    public boolean isReplaced() {
-        return replaced;
-    }
-
-    public void markReplaced() {
-        replaced = true;
     }
 
     /** Returns whether the listener is draining, meaning that its connections must close once they are idle. */

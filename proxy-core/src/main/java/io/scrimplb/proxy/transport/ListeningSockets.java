@@ -312,23 +312,6 @@ public final class ListeningSockets implements BoundPort {
     }
 
     /**
-     * Stops accepting for the given time, or until {@link #accept} is called. The kernel queues new connections
-     * meanwhile. Blocks, so it must not run on an event loop.
-     */
-    public void pause(Duration time) {
-        for (Socket socket : sockets) {
-            Channel channel = socket.channel();
-            // Pause on the socket's own event loop. From another thread, Netty would accept one more connection first.
-            channel.eventLoop()
-                    .submit(() -> channel.config().setAutoRead(false))
-                    .awaitUninterruptibly(TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
-            var unused = channel.eventLoop()
-                    .schedule(
-                            () -> channel.config().setAutoRead(channel.isOpen()), time.toNanos(), TimeUnit.NANOSECONDS);
-        }
-    }
-
-    /**
      * Refuses new connections, but lets unfinished TCP handshakes complete. Simply closing the listening sockets would
      * reset those handshakes.
      *

@@ -230,9 +230,7 @@ public record Upstream(
     /** Returns whether an endpoint is paused or asleep, and no other endpoint is fit. */
     public boolean isHeld() {
         boolean held = false;
-        // This runs for every request, so it must not allocate an iterator.
-        for (int i = 0; i < endpoints.size(); i++) {
-            Endpoint endpoint = endpoints.get(i);
+        for (Endpoint endpoint : endpoints) {
             if (endpoint.fit()) {
                 return false;
             }

@@ -272,51 +272,6 @@ class HoldTest {
     }
 
     @Test
-    void aReplacedProxySendsWaitingClientsToANewConnection() throws Exception {
-        proxy.start(SpecBuilder.webTo(a.address()));
-        hold(a.address(), Hold.SLEEPING);
-        RawClient client = proxy.client()
-                .head("POST /a?b=c HTTP/1.1", "Host: a.test", "Content-Length: 2")
-                .send("hi");
-        H2Client browser = proxy.with(H2Client.connect(proxy.web()));
-        int stream = browser.get("a.test", "/", "user-agent: Mozilla/5.0");
-        until(() -> usage(a.address()).waiting() == 2);
-
-        proxy.server().markReplaced();
-        proxy.server().members().abandonHolds();
-
-        RawResponse response = client.response();
-        assertThat(response.status()).isEqualTo(307);
-        assertThat(response.head().all("Location")).containsExactly("./a?b=c");
-        assertThat(response.head().all("Connection")).containsExactly("close");
-        assertThat(browser.next(H2Frame.GOAWAY, 0).errorCode()).isEqualTo(H2Frame.NO_ERROR);
-        assertThat(browser.response(stream).status()).isEqualTo(307);
-        assertThat(get("//other.test/").head().all("Location")).containsExactly("./");
-        assertThat(get("/a/b?c=/d").head().all("Location")).containsExactly("./b?c=/d");
-    }
-
-    @Test
-    void aRedirectedRequestCannotReturnToTheReplacedProxy() throws Exception {
-        proxy.start(SpecBuilder.webTo(a.address()));
-        RawClient pooled = proxy.client();
-        assertThat(pooled.get("a.test", "/").text()).isEqualTo("a");
-        hold(a.address(), Hold.SLEEPING);
-        RawClient client = proxy.client().head("GET / HTTP/1.1", "Host: a.test");
-        until(() -> usage(a.address()).waiting() == 1);
-
-        proxy.server().markReplaced();
-        CompletableFuture<Boolean> drained =
-                CompletableFuture.supplyAsync(() -> proxy.server().drain(Duration.ofMillis(PATIENCE_MILLIS), false));
-
-        assertThat(client.response().status()).isEqualTo(307);
-        assertThat(proxy.server().boundListeners()).isEmpty();
-        assertThat(pooled.closedWithin(Duration.ofMillis(100))).isTrue();
-        client.close();
-        pooled.close();
-        assertThat(drained.get()).isTrue();
-    }
-
-    @Test
     void aMaintenanceAlsoStopsTheRequestsThatWaitUnlessTheirClientIsAllowed() throws Exception {
         proxy.start(SpecBuilder.webTo(a.address()).trusted("127.0.0.0/8"));
         hold(a.address(), Hold.PAUSED);
@@ -356,17 +311,19 @@ class HoldTest {
     }
 
     @Test
-    void anApplicationSleepsOnlyIfNoEndpointIsAwake() {
+    void keepingAwakeWakesAnApplicationOnlyIfNoEndpointIsAwake() {
         proxy.start(SpecBuilder.web()
                 .upstream("app", BalancePolicy.ROUND_ROBIN, endpoint(a.address()), endpoint(b.address())));
+        proxy.server().members().keepAwake(Duration.ofHours(1));
         hold(a.address(), Hold.SLEEPING);
-        assertThat(proxy.server().members().hasSleepingApplication()).isFalse();
+        assertThat(usage(a.address()).waiting()).isZero();
+        assertThat(usage(b.address()).waiting()).isOne();
 
         hold(b.address(), Hold.START_FAILED);
-        assertThat(proxy.server().members().hasSleepingApplication()).isTrue();
+        assertThat(usage(a.address()).waiting()).isOne();
 
-        hold(a.address(), Hold.START_FAILED);
-        assertThat(proxy.server().members().hasSleepingApplication()).isFalse();
+        proxy.server().members().keepAwake(Duration.ZERO);
+        assertThat(usage(a.address()).waiting()).isZero();
     }
 
     @Test

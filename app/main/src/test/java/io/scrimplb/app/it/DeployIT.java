@@ -302,29 +302,47 @@ class DeployIT {
         assertThat(commands).startsWith("stop", "start", "stop", "start");
 
         awaitAsleep(admin, commands, 5);
-        aRequestDuringAReplacementWakesIt(wiki, restarted, balancerFile);
+        assertServedDuringReplacement(wiki, restarted, replacement(balancerFile));
+        awaitAsleep(admin, commands, 7);
     }
 
-    private void aRequestDuringAReplacementWakesIt(Hosted application, Scrimp before, Path file) throws Exception {
-        HttpClientConnection existing = rig.closing(new HttpClientConnection(listen[0]));
-        existing.send("unknown.test", "/");
-        assertThat(existing.receive().status()).isEqualTo(404);
-        rig.scrimp("lb", "--replace", "-c", file.toString())
-                .environment("STATE_DIRECTORY", file + ".state")
-                .start();
-        String paused = before.awaitLog("new connections wait up to");
-        existing.send(application.host(), "/");
+    @Test
+    void aReplacementServesTheSleepingUnitOfTheLoadBalancerUnlessItIsDrained() throws Exception {
+        Hosted wiki = new Hosted("wiki");
+        Admin admin = new Admin(wiki.adminPort);
+        List<String> commands = new CopyOnWriteArrayList<>();
+        String path = scriptedSystemctl(wiki, commands) + ":" + System.getenv("PATH");
+        Path file = balancerFile(new Site(rig, directory), 0, wiki.adminPort, config -> define(config, wiki)
+                .put("listen-port", listen[0]).put("sleep-after", "2s").put("unit", "wiki"));
+        Rig.Launch replacement = replacement(file).environment("PATH", path);
+        Scrimp first = replacement.start();
+        first.awaitLog("load balancer ready");
+        awaitAsleep(admin, commands, 0);
 
-        String body =
-                HttpClientConnection.get(listen[0], application.host(), "/").body();
+        Scrimp second = assertServedDuringReplacement(wiki, first, replacement);
+        awaitAsleep(admin, commands, 2);
 
-        Duration handover = Duration.between(loggedAt(paused), loggedAt(before.awaitLog("has taken over")));
-        Figures.tell("new connections wait for the new process", handover);
-        // After 10 s the old process accepts connections again. A starved machine may take so long.
-        if (handover.toSeconds() < 8) {
-            assertThat(body).isEqualTo("awake");
+        post(wiki.adminPort, "/api/v1/drain?app=wiki");
+        replacement.start();
+        assertThat(second.awaitExit()).isZero();
+        assertThat(HttpClientConnection.get(listen[0], wiki.host(), "/").status()).isEqualTo(503);
+        assertThat(commands).containsExactly("start", "stop");
+    }
+
+    /** Sends requests after the old process has left the cluster. Returns the new process. */
+    private Scrimp assertServedDuringReplacement(Hosted application, Scrimp before, Rig.Launch replacement) throws Exception {
+        try (HttpClientConnection existing = new HttpClientConnection(listen[0])) {
+            assertThat(existing.get("unknown.test", "/").status()).isEqualTo(404);
+            Scrimp next = replacement.start();
+            next.awaitLog("using epoll");
+
+            assertThat(existing.get(application.host(), "/").body()).isEqualTo("awake");
+            try (WebSocketClient session = new WebSocketClient(listen[0], application.host())) {
+                before.awaitLog("has taken over");
+                assertThat(session.echoes()).isTrue();
+            }
+            return next;
         }
-        assertThat(existing.receive().status()).isEqualTo(307);
     }
 
     @Test
@@ -434,10 +452,6 @@ class DeployIT {
         Waiting.routed(listen[0], remote.host(), "backend");
     }
 
-    private static Instant loggedAt(String line) {
-        return Instant.parse(line.substring(0, line.indexOf(' ')));
-    }
-
     private void awaitAsleep(Admin admin, List<String> commands, int count) {
         Waiting.until(
                 "it sleeps",
@@ -521,6 +535,10 @@ class DeployIT {
 
     private Rig.Launch launch(String role, Path file) {
         return rig.scrimp(role, "-c", file.toString()).environment("STATE_DIRECTORY", file + ".state");
+    }
+
+    private Rig.Launch replacement(Path file) {
+        return rig.scrimp("lb", "--replace", "-c", file.toString()).environment("STATE_DIRECTORY", file + ".state");
     }
 
     private Scrimp deploy(Hosted application, String... arguments) throws IOException {

@@ -52,6 +52,12 @@ final class Sleeper {
      */
     private static final Duration DOZE_LIMIT = Duration.ofSeconds(5);
 
+    /**
+     * The minimum idle time while a load balancer outside the cluster may be sending requests that nobody counts. This
+     * covers a replacement and the default drain timeout.
+     */
+    private static final Duration UNCOUNTED_IDLE = Duration.ofMinutes(2);
+
     /** Polling interval for detecting that the service was started or stopped externally. */
     private static final Duration LOOK_PAUSE = Duration.ofSeconds(30);
 
@@ -287,7 +293,7 @@ final class Sleeper {
         }
     }
 
-    /** Returns whether any request or stream has been active at any time since the last call. */
+    /** Returns whether any request or stream may have been active at any time since the last call. */
     private boolean isUsed() {
         boolean used = false;
         Set<String> answered = new HashSet<>();
@@ -305,17 +311,20 @@ final class Sleeper {
             }
         }
         if (complete) {
-            activity.keySet().retainAll(answered);
+            // A load balancer that is being replaced continues to serve after it has left the cluster.
+            used |= activity.keySet().retainAll(answered);
         }
         return used;
     }
 
     private Duration idleLimit() {
-        return applications.values().stream()
+        Duration configured = applications.values().stream()
                 .flatMap(endpoints -> Overlay.sleepOf(endpoints).stream())
                 .map(SleepConfig::after)
                 .max(Comparator.naturalOrder())
                 .orElseThrow();
+        boolean allCounted = applications().stream().allMatch(name -> host.usage(name).unreachable().isEmpty());
+        return allCounted || configured.compareTo(UNCOUNTED_IDLE) > 0 ? configured : UNCOUNTED_IDLE;
     }
 
     private boolean isStartOverdue(long nowNanos) {

@@ -64,6 +64,8 @@ final class SimulatedHost implements ApplicationHost, Service {
     final Deploys deploys;
     final FeatureContext context = new FeatureContext();
     Supplier<CompletableFuture<?>> operations = CompletableFuture::new;
+    List<String> members = List.of("lb1", "lb2");
+    List<String> unreachable = List.of();
     boolean running = true;
     Optional<String> refusal = Optional.empty();
     Map<String, HoldMode> modes = Map.of();
@@ -155,7 +157,7 @@ final class SimulatedHost implements ApplicationHost, Service {
     public FleetUsage usage(String application) {
         List<FleetUsage.Answer> known = new ArrayList<>();
         List<String> unanswered = new ArrayList<>();
-        for (String id : List.of("lb1", "lb2")) {
+        for (String id : members) {
             ApplicationUsage usage = answers.getOrDefault(id, Map.of()).get(application);
             if (usage == null) {
                 unanswered.add(id);
@@ -163,7 +165,7 @@ final class SimulatedHost implements ApplicationHost, Service {
                 known.add(new FleetUsage.Answer(id, id, usage));
             }
         }
-        return new FleetUsage(known, unanswered, List.of());
+        return new FleetUsage(known, unanswered, unreachable);
     }
 
     @Override

@@ -108,6 +108,27 @@ class SleepTest {
     }
 
     @Test
+    void theIdleTimeBeginsAgainWhenALoadBalancerLeaves() {
+        host.pass(IDLE.minus(MOMENT));
+        host.members = List.of("lb1");
+
+        host.pass(IDLE.minus(MOMENT));
+
+        assertThat(host.commands).isEmpty();
+    }
+
+    @Test
+    void aShortIdleTimeIsExtendedWhileAReplacedLoadBalancerMayStillServe() {
+        host.unreachable = List.of("old");
+        host.define(SimulatedHost.application("blog", 3000, Optional.of(new SleepConfig(MOMENT, Optional.of("blog.service")))));
+
+        host.pass(Duration.ofMinutes(1));
+
+        assertThat(host.commands).isEmpty();
+        fallAsleep();
+    }
+
+    @Test
     void aRequestThatBeginsWhileItFallsAsleepIsNotCut() {
         awaitHold();
         host.second.requests.put("3000", 1);

@@ -53,7 +53,7 @@ public final class Roster implements AutoCloseable {
             .withInterval(Duration.ofSeconds(15));
 
     /** The time allowed for a handover from an old process to a new process. */
-    static final Duration REPLACEMENT = Duration.ofSeconds(30);
+    public static final Duration REPLACEMENT = Duration.ofSeconds(30);
 
     private static final Duration CLOSE_LIMIT = Duration.ofSeconds(1);
 
@@ -187,7 +187,7 @@ public final class Roster implements AutoCloseable {
      * Records that this process has replaced another process, which is still draining its requests.
      *
      * @param runs tests whether the old process is still running; must not block
-     * @param limit the old process's drain timeout
+     * @param limit how long the old process may still have requests
      */
     public synchronized void replaced(BooleanSupplier runs, Duration limit) {
         finishes("", new Finishing("the process before the last replacement", "", runs), limit);

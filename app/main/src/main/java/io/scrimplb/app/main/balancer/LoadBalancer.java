@@ -1,5 +1,6 @@
 package io.scrimplb.app.main.balancer;
 
+import io.scrimplb.app.core.peers.Roster;
 import io.scrimplb.app.core.cluster.ClusterIdentity;
 import io.scrimplb.app.core.cluster.ClusterSetup;
 import io.scrimplb.app.core.config.LoadBalancerConfig;
@@ -119,10 +120,12 @@ public final class LoadBalancer implements RunningRole {
     }
 
     /**
-     * Returns the applications whose requests are being held back, because the application is being deployed or has to
-     * be woken up first. See {@link MemberConditions#held}.
+     * Wakes the sleeping applications, as {@link MemberConditions#keepAwake} explains.
+     *
+     * @return the applications that are still starting or being deployed
      */
-    public Set<String> held() {
+    public Set<String> prepareRelease() {
+        core.conditions().keepAwake();
         return core.conditions().held();
     }
 
@@ -131,13 +134,13 @@ public final class LoadBalancer implements RunningRole {
     }
 
     /**
-     * Records that this process has replaced an old process. The old process may still be using endpoints, so no
+     * Records that this process is replacing an old process. The old process may still be using endpoints, so no
      * endpoint is reported as drained until that process has finished.
      *
      * @param runs tests whether the old process is still running
      */
     public void replaced(BooleanSupplier runs) {
-        core.roster().replaced(runs, core.drainTime());
+        core.roster().replaced(runs, Roster.REPLACEMENT.plus(core.drainTime()));
     }
 
     /** Returns this member's address in the cluster. */
@@ -178,13 +181,11 @@ public final class LoadBalancer implements RunningRole {
     public boolean drain() {
         features.leave();
         if (features.isReleased()) {
-            proxy.markReplaced();
             core.extensions().forEach(BalancerExtension::replaced);
-        } else {
-            // Stop holding requests for applications that are being deployed or woken up. We have left the cluster, so
-            // we would never learn when they are ready.
-            proxy.members().abandonHolds();
         }
+        // Stop holding requests for applications that are being deployed or woken up. We have left the cluster, so we
+        // would never learn when they are ready.
+        proxy.members().abandonHolds();
         Duration limit = core.drainTime();
         log.info("draining: {} in flight, waiting up to {} s", proxy.activeExchanges(), limit.toSeconds());
         long start = System.nanoTime();
@@ -198,22 +199,6 @@ public final class LoadBalancer implements RunningRole {
             clean &= extension.drain(limit.minusNanos(System.nanoTime() - start));
         }
         return clean;
-    }
-
-    /**
-     * Leaves new connections to the replacement process if any application is asleep (stopped for being idle). Existing
-     * connections are still served.
-     *
-     * <p>Call this just before {@link #release}. From then on, only the replacement process can wake applications.
-     */
-    public void leaveSleepersToNext() {
-        if (proxy.members().hasSleepingApplication()) {
-            proxy.handover().leaveNewConnections(ClientGate.LONGEST);
-            log.info(
-                    "new connections wait up to {} s for the new load balancer process, because only"
-                            + " that process can wake the applications that 'sleep-after' has stopped",
-                    ClientGate.LONGEST.toSeconds());
-        }
     }
 
     /**

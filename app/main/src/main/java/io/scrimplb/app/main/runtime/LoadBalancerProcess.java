@@ -187,6 +187,7 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
             throw e;
         }
         try {
+            next.replaced(before::isAlive);
             Duration limit = before.wasReady() ? GETTING_READY : FINDING_BACKENDS;
             List<String> obstacles = awaitReady(next, handedOver, limit, () -> before.hasEnded() || signals.isOver());
             // Check that the new load balancer works before it takes over. If the old process has already exited, take
@@ -201,7 +202,6 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
                 }
                 awaitFirstChecks(next);
             }
-            next.replaced(before::isAlive);
             next.proxy().handover().accept();
             DatagramHandover datagrams = before.hasEnded()
                     ? DatagramHandover.NONE
@@ -303,8 +303,8 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
     }
 
     @Override
-    public Set<String> held() {
-        return running.held();
+    public Set<String> prepareRelease() {
+        return running.prepareRelease();
     }
 
     @Override
@@ -324,7 +324,6 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
 
     @Override
     public void release() {
-        running.leaveSleepersToNext();
         running.release();
         // Restart the watchdog, so that it does not report the threads we just stopped as stuck.
         var unused = signals.continueWith(running);

@@ -26,7 +26,7 @@ public final class ClientGate implements AutoCloseable {
      * Maximum time that clients have to wait for up-to-date routes. After that, they are served with the routes known
      * so far. Time during which the whole process is suspended does not count.
      */
-    public static final Duration LONGEST = Duration.ofSeconds(10);
+    private static final Duration LONGEST = Duration.ofSeconds(10);
 
     private static final Duration POLL = Duration.ofMillis(10);
     private static final Duration RENEWAL = Duration.ofSeconds(1);

@@ -50,6 +50,9 @@ public final class MemberConditions implements MembershipEvents, Feature {
      */
     private static final Duration HOLD_AFTER_LEAVE = Duration.ofSeconds(3);
 
+    /** How long {@link #keepAwake} lasts. It expires by itself, because the replacement may be abandoned. */
+    private static final Duration KEEP_AWAKE = Duration.ofSeconds(10);
+
     private final Worker worker = Worker.named("drains");
     private final MemberReports endpoints;
     private volatile UsageAnswers usage;
@@ -131,6 +134,20 @@ public final class MemberConditions implements MembershipEvents, Feature {
         if (retired.add(backend.id())) {
             conditionChanged(backend, conditions.getOrDefault(backend.id(), silent()));
         }
+    }
+
+    /**
+     * Asks the backends to wake their sleeping applications before this process is replaced. The process will still
+     * receive requests after it has left the cluster, when it can no longer wake an application.
+     */
+    public synchronized void keepAwake() {
+        endpoints.keepAwake(KEEP_AWAKE);
+        conditions.forEach((id, condition) -> {
+            String handle = handles.get(id);
+            if (handle != null) {
+                answer(id, handle, condition);
+            }
+        });
     }
 
     /** Returns the names of the applications that are being deployed or woken up, in sorted order. */

@@ -226,7 +226,7 @@ public final class HandoverServer implements AutoCloseable {
                 return request;
             }
             ObjectNode answer = connection.message(HandoverConnection.HOLDS);
-            process.held().forEach(answer.putArray("applications")::add);
+            process.prepareRelease().forEach(answer.putArray("applications")::add);
             connection.send(answer);
         }
     }

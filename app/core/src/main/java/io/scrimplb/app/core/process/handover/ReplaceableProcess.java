@@ -19,10 +19,12 @@ public interface ReplaceableProcess {
     boolean isReady();
 
     /**
-     * Returns the applications whose requests are queued during a deploy or startup. Replacing this process is delayed
-     * so that it can still forward those requests.
+     * Begins to wake the sleeping applications, which this process cannot do after {@link #release}. Called repeatedly
+     * until the result is empty.
+     *
+     * @return the applications that are still starting or being deployed
      */
-    Set<String> held();
+    Set<String> prepareRelease();
 
     /** Returns the sockets and keys for the new process. This process keeps ownership of the descriptors. */
     HandoverState offer();

@@ -12,6 +12,7 @@
  *                                        welcome {protocol, version, pid, ready, holds}
  * warms up; can still exit without any effect
  * holds {}, if offered in the welcome; repeated until no application is held
+ *                                        wakes the sleeping applications
  *                                        holds {applications}
  * sockets {to}
  *                                        sockets {listeners, ticket-keys, applications}; sends the descriptors to

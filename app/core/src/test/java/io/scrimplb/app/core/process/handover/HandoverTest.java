@@ -84,7 +84,7 @@ class HandoverTest {
         }
 
         @Override
-        public Set<String> held() {
+        public Set<String> prepareRelease() {
             return questionsUntilRelease.getAndDecrement() > 0 ? Set.of("blog") : Set.of();
         }
 

@@ -150,42 +150,6 @@ class ProxyHandoverTest {
     }
 
     @Test
-    void theFirstProxyLeavesNewConnectionsToTheSecond() throws Exception {
-        InetSocketAddress address = freeAddress();
-        ProxyEngine before = proxy(2);
-        listen(before, address);
-        ProxyEngine next = successor(before, 2);
-
-        before.handover().leaveNewConnections(Duration.ofHours(1));
-        // As after a failed replacement, when the second proxy starts in the same process.
-        before.handover().takeOver(Map.of());
-
-        try (Socket client = new Socket(address.getAddress(), address.getPort())) {
-            client.setSoTimeout(300);
-            client.getOutputStream()
-                    .write("GET / HTTP/1.1\r\nHost: a.test\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
-            assertThatThrownBy(() -> client.getInputStream().read()).isInstanceOf(SocketTimeoutException.class);
-            before.close();
-            listen(next, address);
-            next.handover().accept();
-
-            client.setSoTimeout(PATIENCE_MILLIS);
-            assertThat(client.getInputStream().read()).isEqualTo('H');
-        }
-    }
-
-    @Test
-    void theFirstProxyAcceptsAgainIfTheSecondIsLate() throws Exception {
-        InetSocketAddress address = freeAddress();
-        ProxyEngine before = proxy(2);
-        listen(before, address);
-
-        before.handover().leaveNewConnections(Duration.ofMillis(200));
-
-        assertThat(answer(address)).startsWith("HTTP/1.1 ");
-    }
-
-    @Test
     void theSecondProxyServesNobodyUntilItTakesOver() throws Exception {
         InetSocketAddress address = freeAddress();
         ProxyEngine before = proxy(2);
