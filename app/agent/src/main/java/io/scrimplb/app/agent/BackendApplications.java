@@ -74,9 +74,9 @@ final class BackendApplications implements BackendCore.Applications, Announcer.A
         backend.cluster().watchAddress(address -> announcer.moved(ClusterAddress.announced(config.cluster(), address)));
         if (announcement().applications().isEmpty()
                 && DockerConfig.of(config, Role.BACKEND).isEmpty()) {
-            log.warn("nothing to announce yet, because this machine has no applications; add one with"
-                    + " 'scrimp add' or --app NAME=PORT. You can also define one under 'applications', or in"
-                    + " a file in application-config-dir");
+            // This is a normal state: on a new machine, the service starts before its applications are added.
+            log.info("waiting for the first application; applications come from 'scrimp add', --app NAME=PORT,"
+                    + " the key 'applications', or files in application-config-dir");
         }
     }
 

@@ -189,6 +189,20 @@ class ReplaceIT {
         assertThat(load.failures()).isEmpty();
     }
 
+    @Test
+    @Tag(Part.SCENARIOS)
+    void aChangeThatNeedsARestartLeavesAMarkerBesideThePidFile() throws Exception {
+        ObjectNode config = (ObjectNode) Site.read(balancer.file());
+        config.withObject("/load-balancer-config").put("transport", "nio");
+
+        Scrimp refused = rig.scrimp("lb", "--replace", "-c", site.write("nio.json", config).toString())
+                .environment("PIDFILE", directory.resolve("pid").toString())
+                .start();
+
+        assertThat(refused.awaitExit()).as(refused::report).isEqualTo(FAILED);
+        assertThat(directory.resolve("pid.needs-restart")).exists();
+    }
+
     private static void awaitReplaceable(Scrimp running, int failures) throws Exception {
         Waiting.until(
                 "it can be replaced again",

@@ -32,9 +32,6 @@ final class Mirror {
      */
     static final long MAX_CHARS = 16_000_000;
 
-    /** Begins the refusal of a valid static backend for which there is no room. */
-    private static final String POSTPONED = "new static backends have no effect, because ";
-
     static final Mirror EMPTY = new Mirror(Position.START, new Builder());
 
     /**
@@ -54,8 +51,13 @@ final class Mirror {
      * @param serial the serial number of the latest change, valid or not
      * @param inForce the latest valid revision, if any
      * @param refusal why the latest change is invalid, or empty if it is valid
+     * @param postponed whether the change is refused only because there is no room for another static backend
      */
-    record Entry(DocumentKey key, long serial, Optional<Revision> inForce, Optional<String> refusal) {
+    record Entry(DocumentKey key, long serial, Optional<Revision> inForce, Optional<String> refusal, boolean postponed) {
+        Entry(DocumentKey key, long serial, Optional<Revision> inForce, Optional<String> refusal) {
+            this(key, serial, inForce, refusal, false);
+        }
+
         boolean deleted() {
             return refusal.isEmpty() && inForce.flatMap(Revision::content).isEmpty();
         }
@@ -134,7 +136,7 @@ final class Mirror {
      * refuses all of them, because a public route must not take effect without a protected route that was added with it.
      */
     Mirror withExcessPostponed(Mirror before) {
-        Optional<String> refusal = tooLarge().map(reason -> POSTPONED + reason);
+        Optional<String> refusal = tooLarge().map(reason -> "new static backends have no effect, because " + reason);
         if (refusal.isEmpty()) {
             return this;
         }
@@ -142,7 +144,7 @@ final class Mirror {
         for (Entry entry : entries()) {
             if (entry.isStaticBackend()
                     && before.entry(entry.key()).filter(Entry::isStaticBackend).isEmpty()) {
-                next.put(new Entry(entry.key(), entry.serial(), Optional.empty(), refusal));
+                next.put(new Entry(entry.key(), entry.serial(), Optional.empty(), refusal, true));
             }
         }
         return next.build(position);
@@ -150,7 +152,7 @@ final class Mirror {
 
     /** Returns whether any static backends are waiting for room. */
     boolean hasPostponed() {
-        return built.refusals.values().stream().anyMatch(refusal -> refusal.startsWith(POSTPONED));
+        return built.refusals.keySet().stream().flatMap(key -> entry(key).stream()).anyMatch(Entry::postponed);
     }
 
     /** Returns the distinct messages of the documents whose latest change was rejected. */

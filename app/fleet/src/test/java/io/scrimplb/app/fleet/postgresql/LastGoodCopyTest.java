@@ -1,5 +1,8 @@
 package io.scrimplb.app.fleet.postgresql;
 
+import io.scrimplb.app.core.config.StaticBackendLimit;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.ParameterizedTest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.core.process.state.StateDirectory;
@@ -69,6 +72,19 @@ class LastGoodCopyTest {
         copy.write(mirror);
         Files.write(changes, lines);
         assertThat(copy().read().map(Mirror::position)).as("left by a crash").contains(mirror.position());
+        copy.close();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aPostponementIsSavedAndDoesNotDependOnTheMessage(boolean postponed) {
+        Mirror.Builder next = mirror.next();
+        next.put(new Mirror.Entry(new DocumentKey(StaticBackendLimit.KIND, "shop"), 1, Optional.empty(), Optional.of("refused"), postponed));
+        LastGoodCopy copy = copy();
+
+        copy.write(next.build(new Mirror.Position(1, "first")));
+
+        assertThat(copy().read().map(Mirror::hasPostponed)).contains(postponed);
         copy.close();
     }
 

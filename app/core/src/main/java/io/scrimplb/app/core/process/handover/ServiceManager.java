@@ -52,6 +52,25 @@ public final class ServiceManager {
         }
     }
 
+    /**
+     * Records that a replacement has failed for a reason that a restart would overcome. The script {@code run-role}
+     * looks for this marker beside the PID file, because {@code systemctl reload} does not pass on an exit code.
+     *
+     * @param environment the environment variables of this process
+     */
+    public static void recommendRestart(Map<String, String> environment) {
+        String pidFile = environment.getOrDefault("PIDFILE", "");
+        if (pidFile.isBlank()) {
+            return;
+        }
+        Path marker = Path.of(pidFile + ".needs-restart");
+        try {
+            Files.writeString(marker, "");
+        } catch (IOException e) {
+            log.warn("cannot create {}: {}", marker, IoErrorText.text(e));
+        }
+    }
+
     private static void send(String address, String message) throws IOException {
         byte[] text = message.getBytes(StandardCharsets.UTF_8);
         byte[] path = address.getBytes(StandardCharsets.UTF_8);
