@@ -161,7 +161,8 @@ public final class MemberReports {
                 .collect(Collectors.groupingBy(endpoint -> endpoint.key().upstream()))
                 .forEach((name, present) -> usage.put(
                         UpstreamSpec.localName(name),
-                        UpstreamUsage.of(spec.upstream(name), present, earlier.getOrDefault(name, List.of()), keepAwake)));
+                        UpstreamUsage.of(
+                                spec.upstream(name), present, earlier.getOrDefault(name, List.of()), keepAwake)));
         return usage;
     }
 

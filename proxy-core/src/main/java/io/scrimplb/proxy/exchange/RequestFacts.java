@@ -10,7 +10,6 @@ import io.scrimplb.proxy.http.HeaderEdit;
 import io.scrimplb.proxy.http.HeaderEdits;
 import io.scrimplb.proxy.http.RequestHead;
 import io.scrimplb.proxy.http.RequestIds;
-import io.scrimplb.proxy.http.RequestPath;
 import io.scrimplb.proxy.http.ResponseHead;
 import io.scrimplb.proxy.http.ScriptContext;
 import io.scrimplb.proxy.upstream.Upstream;

@@ -13,7 +13,6 @@ import io.netty.channel.unix.UnixChannelOption;
 import io.scrimplb.proxy.endpoint.Endpoint;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;

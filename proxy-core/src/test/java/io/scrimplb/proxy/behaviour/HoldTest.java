@@ -11,8 +11,6 @@ import io.scrimplb.proxy.UpstreamUsage.OfEndpoint;
 import io.scrimplb.proxy.UpstreamUsage.Role;
 import io.scrimplb.proxy.health.Hold;
 import io.scrimplb.proxy.http.LocalReply;
-import io.scrimplb.proxy.partners.H2Client;
-import io.scrimplb.proxy.partners.H2Frame;
 import io.scrimplb.proxy.partners.HttpEndpoint;
 import io.scrimplb.proxy.partners.RawClient;
 import io.scrimplb.proxy.partners.RawResponse;

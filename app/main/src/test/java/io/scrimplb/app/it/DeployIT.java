@@ -19,7 +19,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -312,8 +311,14 @@ class DeployIT {
         Admin admin = new Admin(wiki.adminPort);
         List<String> commands = new CopyOnWriteArrayList<>();
         String path = scriptedSystemctl(wiki, commands) + ":" + System.getenv("PATH");
-        Path file = balancerFile(new Site(rig, directory), 0, wiki.adminPort, config -> define(config, wiki)
-                .put("listen-port", listen[0]).put("sleep-after", "2s").put("unit", "wiki"));
+        Path file = balancerFile(
+                new Site(rig, directory),
+                0,
+                wiki.adminPort,
+                config -> define(config, wiki)
+                        .put("listen-port", listen[0])
+                        .put("sleep-after", "2s")
+                        .put("unit", "wiki"));
         Rig.Launch replacement = replacement(file).environment("PATH", path);
         Scrimp first = replacement.start();
         first.awaitLog("load balancer ready");
@@ -325,12 +330,14 @@ class DeployIT {
         post(wiki.adminPort, "/api/v1/drain?app=wiki");
         replacement.start();
         assertThat(second.awaitExit()).isZero();
-        assertThat(HttpClientConnection.get(listen[0], wiki.host(), "/").status()).isEqualTo(503);
+        assertThat(HttpClientConnection.get(listen[0], wiki.host(), "/").status())
+                .isEqualTo(503);
         assertThat(commands).containsExactly("start", "stop");
     }
 
     /** Sends requests after the old process has left the cluster. Returns the new process. */
-    private Scrimp assertServedDuringReplacement(Hosted application, Scrimp before, Rig.Launch replacement) throws Exception {
+    private Scrimp assertServedDuringReplacement(Hosted application, Scrimp before, Rig.Launch replacement)
+            throws Exception {
         try (HttpClientConnection existing = new HttpClientConnection(listen[0])) {
             assertThat(existing.get("unknown.test", "/").status()).isEqualTo(404);
             Scrimp next = replacement.start();

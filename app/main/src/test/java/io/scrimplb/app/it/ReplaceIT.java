@@ -195,7 +195,8 @@ class ReplaceIT {
         ObjectNode config = (ObjectNode) Site.read(balancer.file());
         config.withObject("/load-balancer-config").put("transport", "nio");
 
-        Scrimp refused = rig.scrimp("lb", "--replace", "-c", site.write("nio.json", config).toString())
+        Scrimp refused = rig.scrimp(
+                        "lb", "--replace", "-c", site.write("nio.json", config).toString())
                 .environment("PIDFILE", directory.resolve("pid").toString())
                 .start();
 

@@ -323,7 +323,8 @@ final class Sleeper {
                 .map(SleepConfig::after)
                 .max(Comparator.naturalOrder())
                 .orElseThrow();
-        boolean allCounted = applications().stream().allMatch(name -> host.usage(name).unreachable().isEmpty());
+        boolean allCounted = applications().stream()
+                .allMatch(name -> host.usage(name).unreachable().isEmpty());
         return allCounted || configured.compareTo(UNCOUNTED_IDLE) > 0 ? configured : UNCOUNTED_IDLE;
     }
 

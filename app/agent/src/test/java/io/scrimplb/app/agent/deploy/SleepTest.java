@@ -120,7 +120,8 @@ class SleepTest {
     @Test
     void aShortIdleTimeIsExtendedWhileAReplacedLoadBalancerMayStillServe() {
         host.unreachable = List.of("old");
-        host.define(SimulatedHost.application("blog", 3000, Optional.of(new SleepConfig(MOMENT, Optional.of("blog.service")))));
+        host.define(SimulatedHost.application(
+                "blog", 3000, Optional.of(new SleepConfig(MOMENT, Optional.of("blog.service")))));
 
         host.pass(Duration.ofMinutes(1));
 

@@ -53,7 +53,8 @@ final class Mirror {
      * @param refusal why the latest change is invalid, or empty if it is valid
      * @param postponed whether the change is refused only because there is no room for another static backend
      */
-    record Entry(DocumentKey key, long serial, Optional<Revision> inForce, Optional<String> refusal, boolean postponed) {
+    record Entry(
+            DocumentKey key, long serial, Optional<Revision> inForce, Optional<String> refusal, boolean postponed) {
         Entry(DocumentKey key, long serial, Optional<Revision> inForce, Optional<String> refusal) {
             this(key, serial, inForce, refusal, false);
         }
@@ -152,7 +153,9 @@ final class Mirror {
 
     /** Returns whether any static backends are waiting for room. */
     boolean hasPostponed() {
-        return built.refusals.keySet().stream().flatMap(key -> entry(key).stream()).anyMatch(Entry::postponed);
+        return built.refusals.keySet().stream()
+                .flatMap(key -> entry(key).stream())
+                .anyMatch(Entry::postponed);
     }
 
     /** Returns the distinct messages of the documents whose latest change was rejected. */

@@ -28,13 +28,15 @@ final class MirrorJson {
             return new Line(
                     entry.key().toString(),
                     entry.serial(),
-                    entry.refusal(), entry.postponed() ? Optional.of(true) : Optional.empty(),
+                    entry.refusal(),
+                    entry.postponed() ? Optional.of(true) : Optional.empty(),
                     entry.inForce().map(InForce::of));
         }
 
         Mirror.Entry toEntry() {
             DocumentKey key = DocumentKey.parse(document);
-            return new Mirror.Entry(key, serial, inForce.map(revision -> revision.toRevision(key)), refusal, postponed.orElse(false));
+            return new Mirror.Entry(
+                    key, serial, inForce.map(revision -> revision.toRevision(key)), refusal, postponed.orElse(false));
         }
     }
 

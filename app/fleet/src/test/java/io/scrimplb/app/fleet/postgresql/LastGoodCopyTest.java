@@ -1,10 +1,8 @@
 package io.scrimplb.app.fleet.postgresql;
 
-import io.scrimplb.app.core.config.StaticBackendLimit;
-import org.junit.jupiter.params.provider.ValueSource;
-import org.junit.jupiter.params.ParameterizedTest;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.core.config.StaticBackendLimit;
 import io.scrimplb.app.core.process.state.StateDirectory;
 import io.scrimplb.app.core.store.DocumentKey;
 import io.scrimplb.app.core.store.Revision;
@@ -20,6 +18,8 @@ import java.util.TreeMap;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class LastGoodCopyTest {
 
@@ -79,7 +79,12 @@ class LastGoodCopyTest {
     @ValueSource(booleans = {true, false})
     void aPostponementIsSavedAndDoesNotDependOnTheMessage(boolean postponed) {
         Mirror.Builder next = mirror.next();
-        next.put(new Mirror.Entry(new DocumentKey(StaticBackendLimit.KIND, "shop"), 1, Optional.empty(), Optional.of("refused"), postponed));
+        next.put(new Mirror.Entry(
+                new DocumentKey(StaticBackendLimit.KIND, "shop"),
+                1,
+                Optional.empty(),
+                Optional.of("refused"),
+                postponed));
         LastGoodCopy copy = copy();
 
         copy.write(next.build(new Mirror.Position(1, "first")));

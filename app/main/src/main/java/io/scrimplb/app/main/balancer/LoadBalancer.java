@@ -1,6 +1,5 @@
 package io.scrimplb.app.main.balancer;
 
-import io.scrimplb.app.core.peers.Roster;
 import io.scrimplb.app.core.cluster.ClusterIdentity;
 import io.scrimplb.app.core.cluster.ClusterSetup;
 import io.scrimplb.app.core.config.LoadBalancerConfig;
@@ -8,13 +7,13 @@ import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.Features;
 import io.scrimplb.app.core.feature.RunningRole;
+import io.scrimplb.app.core.peers.Roster;
 import io.scrimplb.app.core.process.StartException;
 import io.scrimplb.app.core.process.handover.HandoverState;
 import io.scrimplb.app.main.ScrimpModules;
 import io.scrimplb.app.routing.balancer.AccessLogSlot;
 import io.scrimplb.app.routing.balancer.BalancerCore;
 import io.scrimplb.app.routing.balancer.BalancerExtension;
-import io.scrimplb.app.routing.balancer.ClientGate;
 import io.scrimplb.app.routing.balancer.FeatureModule;
 import io.scrimplb.app.routing.balancer.ListenDefaults;
 import io.scrimplb.app.routing.condition.MemberConditions;

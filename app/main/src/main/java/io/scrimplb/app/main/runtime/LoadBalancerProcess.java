@@ -160,9 +160,9 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
             String missing = SocketApi.EPOLL.missing();
             if (missing != null || !EPOLL.contains(transport)) {
                 before.abort("the new process does not use epoll");
-if (missing == null) {
-ServiceManager.recommendRestart(System.getenv());
-}
+                if (missing == null) {
+                    ServiceManager.recommendRestart(System.getenv());
+                }
                 throw failure("only the epoll transport can take over the sockets of a running process"
                         + (missing == null ? "; restart it instead" : ", and it cannot be used: " + missing));
             }
@@ -252,7 +252,7 @@ ServiceManager.recommendRestart(System.getenv());
         int applications = before.applications();
         int served = next.status().registry().served();
         if (served == 0 && applications > 0) {
-ServiceManager.recommendRestart(System.getenv());
+            ServiceManager.recommendRestart(System.getenv());
             throw failure("the new process has no applications, while the running process serves " + applications
                     + "; if the load balancer is meant to have no applications, restart it instead of replacing it");
         }
@@ -296,11 +296,11 @@ ServiceManager.recommendRestart(System.getenv());
             return Optional.of("it is stopping");
         }
         if (running.proxy().handover().isSupported()) {
-return Optional.empty();
-}
-ServiceManager.recommendRestart(System.getenv());
-return Optional.of(
-                        "only the epoll transport can hand over its sockets; to update the load balancer, restart it instead");
+            return Optional.empty();
+        }
+        ServiceManager.recommendRestart(System.getenv());
+        return Optional.of(
+                "only the epoll transport can hand over its sockets; to update the load balancer, restart it instead");
     }
 
     @Override

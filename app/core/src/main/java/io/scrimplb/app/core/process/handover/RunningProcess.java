@@ -94,7 +94,7 @@ public final class RunningProcess implements AutoCloseable {
                     return Optional.empty();
                 }
                 if (System.nanoTime() - deadline >= 0) {
-ServiceManager.recommendRestart(System.getenv());
+                    ServiceManager.recommendRestart(System.getenv());
                     throw new HandoverException(
                             Kind.REFUSED,
                             "another process is using the state directory " + state.path()
