@@ -1,5 +1,7 @@
 package io.scrimplb.app.access.auth.oidc;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
+import java.util.Collection;
 import io.scrimplb.app.core.peers.MapStorage;
 import io.scrimplb.app.core.peers.Peers;
 import io.scrimplb.app.core.peers.ReplicatedTable;
@@ -22,9 +24,10 @@ import java.util.concurrent.CompletableFuture;
  * Remembers the sessions that were ended by a logout, so that every load balancer rejects copies of their cookies.
  * Thread-safe; lookups take no lock.
  *
- * <p>Users are hashed into a fixed number of buckets, each of which lists its newest ended sessions. When a user's share
- * of a bucket is full, that user's older sessions are rejected too. When the whole bucket is full, which takes at least
- * eight accounts, the same applies to all its users. A flood of logouts therefore cannot grow the table or revive a cookie.
+ * <p>Users are hashed into a fixed number of buckets, each of which lists its newest ended sessions. The users of a
+ * bucket share its space equally. When a user's share is full, that user's older sessions are rejected too. Only when
+ * a bucket has no room for another user are the older sessions of all its users rejected. That takes about 30,000
+ * accounts, unless an attacker can predict the hash. A flood of logouts cannot grow the table or revive a cookie.
  */
 public final class Logouts implements AutoCloseable {
     /** With 80 bytes per session, the file stays below 3 MB. */
@@ -39,18 +42,35 @@ public final class Logouts implements AutoCloseable {
     /** @param created the session's creation time in seconds since the epoch */
     record Ended(long account, long created, String id) {}
 
-    /** @param sessions newest first */
-    record Bucket(String key, List<Ended> sessions) {
+    /**
+     * @param sessions newest first
+     * @param users the number of accounts in {@code sessions}, stored so that lookups need not count them
+     */
+    record Bucket(String key, List<Ended> sessions, @JsonInclude(JsonInclude.Include.NON_DEFAULT) int users) {
+        Bucket(String key, List<Ended> sessions) {
+            this(key, sessions, countUsers(sessions));
+        }
+
+        private static int countUsers(Collection<Ended> sessions) {
+            return (int) sessions.stream().mapToLong(Ended::account).distinct().count();
+        }
+
+        /** Returns how many sessions are listed per user. It never grows in a bucket, which would revive cookies. */
+        private static int share(int users) {
+            return users * SESSIONS_PER_USER <= SESSIONS_PER_BUCKET ? SESSIONS_PER_USER : Math.max(1, SESSIONS_PER_BUCKET / users);
+        }
+
         Bucket merge(Bucket other) {
             Set<Ended> all = new TreeSet<>(
                     Comparator.comparingLong(Ended::created).reversed().thenComparing(Ended::id));
             all.addAll(sessions);
             all.addAll(other.sessions);
+int share = share(countUsers(all));
             Map<Long, Integer> counts = new HashMap<>();
             List<Ended> kept = new ArrayList<>();
             for (Ended session : all) {
                 if (kept.size() < SESSIONS_PER_BUCKET
-                        && counts.merge(session.account(), 1, Integer::sum) <= SESSIONS_PER_USER) {
+                        && counts.merge(session.account(), 1, Integer::sum) <= share) {
                     kept.add(session);
                 }
             }
@@ -72,7 +92,7 @@ public final class Logouts implements AutoCloseable {
                     newerOfUser++;
                 }
             }
-            return newer >= SESSIONS_PER_BUCKET || newerOfUser >= SESSIONS_PER_USER;
+            return newerOfUser >= share(users) || (users == SESSIONS_PER_BUCKET && newer == users);
         }
     }
 

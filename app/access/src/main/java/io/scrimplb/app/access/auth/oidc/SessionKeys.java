@@ -49,10 +49,10 @@ public final class SessionKeys {
         if (secrets.isEmpty() && clientSecret.length() < MIN_CLIENT_SECRET_CHARS) {
             return null;
         }
-        // The "1" is the version of the session format. Increment it when the format changes. Each version derives a
+        // The "2" is the version of the session format. Increment it when the format changes. Each version derives a
         // different key, so incompatible cookies are rejected instead of misread.
         String purpose = String.join(
-                "\n", "login sessions 1", login, config.issuer().toString(), config.clientId(), clientSecret);
+                "\n", "login sessions 2", login, config.issuer().toString(), config.clientId(), clientSecret);
         Stream<byte[]> keys = secrets.isEmpty()
                 ? Stream.of(JdkCrypto.sha256(purpose.getBytes(StandardCharsets.UTF_8)))
                 : secrets.stream().map(secret -> secret.deriveKey(purpose));

@@ -45,7 +45,8 @@ public final class Sessions {
 
     /**
      * @param id the cookie's nonce, which cannot be changed without invalidating the cookie
-     * @param account a cryptographic hash of the login's name and the user's subject
+     * @param account a cryptographic hash of the login's name, its client secret and the user's subject. The secret
+     *     keeps an attacker from choosing accounts that share a victim's bucket in {@link Logouts}
      * @param headers the header edits that pass the user's identity to the application
      */
     public record Known(String id, long account, Session session, List<HeaderEdit> headers) {}
@@ -153,7 +154,7 @@ public final class Sessions {
         if (session == null) {
             return null;
         }
-        byte[] identity = (login.name() + "\n" + session.user().subject()).getBytes(StandardCharsets.UTF_8);
+        byte[] identity = String.join("\n", login.name(), config.clientSecret().orElse(""), session.user().subject()).getBytes(StandardCharsets.UTF_8);
         long account = ByteBuffer.wrap(JdkCrypto.sha256(identity)).getLong();
         Known known = new Known(cookie.substring(0, NONCE_CHARS), account, session, headers(session.user()));
         present.entries()

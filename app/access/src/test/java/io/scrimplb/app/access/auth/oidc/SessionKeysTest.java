@@ -94,12 +94,7 @@ class SessionKeysTest {
         LoginConfig login = new LoginConfig("sso", config("client"), List.of(), List.of(), List.of("app.test"));
         Sessions expiring = new Sessions(login, config("client"), () -> List.of(SECRET), known -> false, clock);
         Sessions rotated = new Sessions(login, config("client"), secrets::get, known -> false, clock);
-        byte[] bytes = ("GET / HTTP/1.1\r\nHost: app.test\r\nCookie: scrimp_login.sso=" + cookie + "\r\n\r\n")
-                .getBytes(StandardCharsets.US_ASCII);
-        RequestHead head = new RequestHead();
-        assertThat(head.parse(bytes, bytes.length, new LimitSpec(bytes.length, 10, 1)))
-                .isNull();
-        BrowserRequest request = new BrowserRequest(head, false);
+        BrowserRequest request = requestWith(cookie);
         assertThat(rotated.of(request)).isNotNull().isSameAs(rotated.of(request));
 
         secrets.set(List.of(ClusterSecret.generate()));
@@ -110,4 +105,26 @@ class SessionKeysTest {
         clock.advance(Duration.ofMinutes(1));
         assertThat(expiring.of(request)).isNull();
     }
+
+@Test
+void theHashOfAnAccountDependsOnTheClientSecret() {
+assertThat(account("one")).isEqualTo(account("one")).isNotEqualTo(account("other"));
+}
+
+private long account(String clientSecret) {
+LoginConfig login = new LoginConfig("sso", config(clientSecret), List.of(), List.of(), List.of("app.test"));
+Sessions sessions = new Sessions(login, config(clientSecret), () -> List.of(SECRET), known -> false, clock);
+Session fresh = new Session(new User("anna", "", "", List.of()), sessions.now(), false, 0);
+String sealed = keys("sso", clientSecret, SECRET).seal(fresh, SITE);
+return Objects.requireNonNull(sessions.of(requestWith(sealed))).account();
+}
+
+private static BrowserRequest requestWith(String cookie) {
+        byte[] bytes = ("GET / HTTP/1.1\r\nHost: app.test\r\nCookie: scrimp_login.sso=" + cookie + "\r\n\r\n")
+                .getBytes(StandardCharsets.US_ASCII);
+        RequestHead head = new RequestHead();
+        assertThat(head.parse(bytes, bytes.length, new LimitSpec(bytes.length, 10, 1)))
+                .isNull();
+return new BrowserRequest(head, false);
+}
 }
