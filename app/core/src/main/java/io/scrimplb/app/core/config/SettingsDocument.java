@@ -35,7 +35,7 @@ public record SettingsDocument(Mapping written, List<String> removedFilters, boo
         return !complete || written.entries().containsKey(SettingsSchema.FILTERS.name());
     }
 
-    boolean isEmpty() {
+    public boolean isEmpty() {
         return complete && written.entries().isEmpty() && removedFilters.isEmpty();
     }
 

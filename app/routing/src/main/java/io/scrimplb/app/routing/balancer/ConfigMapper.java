@@ -49,7 +49,7 @@ final class ConfigMapper {
                 defaultPort(tls, listen),
                 config.defaults().with(shared),
                 tls(tls, listen),
-                new ApplicationNames(shared.owners(), scaled),
+                ApplicationNames.of(shared, scaled),
                 consoleDomain);
         RegistryPolicy.Forwarding forwarding = new RegistryPolicy.Forwarding(
                 listen.address(),

@@ -1,5 +1,9 @@
 package io.scrimplb.app.routing.registry;
 
+import io.scrimplb.app.model.schema.BadValueException;
+import io.scrimplb.app.core.config.SharedConfig;
+import java.util.HashSet;
+import java.util.List;
 import io.scrimplb.app.model.application.ApplicationOwner;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.Branch;
@@ -23,10 +27,11 @@ import java.util.UUID;
  * @param owners the names that particular tenants may use without a suffix
  * @param scaled the domains of each autoscaled application. A backend may use the application's name if its join token
  *     allows exactly these domains
+ * @param configured the qualified names for which the operator has set settings or maintenance
  */
-public record ApplicationNames(Map<String, ApplicationOwner> owners, Map<String, Set<String>> scaled) {
+public record ApplicationNames(Map<String, ApplicationOwner> owners, Map<String, Set<String>> scaled, Set<String> configured) {
     /** An instance with no reserved names and no autoscaled applications. */
-    static final ApplicationNames NONE = new ApplicationNames(Map.of(), Map.of());
+    static final ApplicationNames NONE = new ApplicationNames(Map.of(), Map.of(), Set.of());
 
     private static final Comparator<String> SHORTEST =
             Comparator.comparingInt(String::length).thenComparing(Comparator.naturalOrder());
@@ -34,7 +39,19 @@ public record ApplicationNames(Map<String, ApplicationOwner> owners, Map<String,
     public ApplicationNames {
         owners = Map.copyOf(owners);
         scaled = Map.copyOf(scaled);
-    }
+configured = Set.copyOf(configured);
+}
+
+public static ApplicationNames of(SharedConfig shared, Map<String, Set<String>> scaled) {
+Set<String> configured = new HashSet<>();
+for (String name : shared.applications().keySet()) {
+SharedConfig.ApplicationOverride override = shared.application(name);
+if (isQualified(name) && (!override.settings().isEmpty() || override.maintenance().isPresent())) {
+configured.add(name);
+}
+}
+return new ApplicationNames(shared.owners(), scaled, configured);
+}
 
     /**
      * Returns the unique name of a tenant's application, such as {@code shop@example.com}. Reserved names and
@@ -57,7 +74,7 @@ public record ApplicationNames(Map<String, ApplicationOwner> owners, Map<String,
                                 ? rights.ports().get(0).first()
                                 : defaultPort,
                         defaultPort)
-                : place(routes.hosts(), routes.port(), defaultPort);
+                : place(namingHosts(name, routes, defaultPort), routes.port(), defaultPort);
         String qualified = name + '@' + place;
         // Replace an invalid suffix, such as an IPv6 address, with a hash. The "::" prevents collisions with ordinary
         // names.
@@ -65,6 +82,15 @@ public record ApplicationNames(Map<String, ApplicationOwner> owners, Map<String,
                 ? qualified
                 : name + "@::" + UUID.nameUUIDFromBytes(place.getBytes(StandardCharsets.UTF_8));
     }
+
+    /**
+     * Returns the hosts after which an application may be named. Hosts under whose name the operator has configured it
+     * are preferred, so that adding a shorter domain does not remove the operator's protection.
+     */
+private Collection<String> namingHosts(String name, RouteSet routes, int defaultPort) {
+List<String> preferred = routes.hosts().stream().filter(host -> configured.contains(name + '@' + place(List.of(host), routes.port(), defaultPort))).toList();
+return preferred.isEmpty() ? routes.hosts() : preferred;
+}
 
     /**
      * Returns whether a tenant matches an application's {@code owner} setting. For example, {@code "example.com:8443"}
@@ -105,6 +131,16 @@ public record ApplicationNames(Map<String, ApplicationOwner> owners, Map<String,
     public static boolean isQualified(String name) {
         return name.indexOf('@') >= 0;
     }
+
+    /** Returns whether a tenant's rights allow the domain and port in a qualified name. */
+static boolean mayBelongTo(String qualified, Claims rights) {
+try {
+ApplicationOwner owner = ApplicationOwner.parse(ownerOf(qualified));
+return owner.domain().isPresent() ? rights.allowsDomain(owner.domain().get()) && owner.port().map(rights::allowsPort).orElse(true) : rights.allowsWholePort(owner.port().orElseThrow());
+} catch (BadValueException notADomainOrPort) {
+return false;
+}
+}
 
     /**
      * Returns instructions that tell an operator how to give a tenant's application its unqualified name, such as

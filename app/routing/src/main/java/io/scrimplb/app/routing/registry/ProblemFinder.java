@@ -1,5 +1,7 @@
 package io.scrimplb.app.routing.registry;
 
+import java.util.TreeSet;
+import java.util.ArrayList;
 import io.scrimplb.app.core.config.SharedConfig;
 import io.scrimplb.app.core.process.Problems;
 import io.scrimplb.app.model.application.ApplicationVersion;
@@ -352,6 +354,32 @@ final class ProblemFinder {
             }
         }
     }
+
+    /**
+     * Reports settings that a tenant's application seems to have lost by moving to another domain or port. They are not
+     * applied, because they may belong to a different application that is merely down.
+     */
+void findSettingsOfFormerNames(ApplicationNames names) {
+Map<String, List<String>> unused = new HashMap<>();
+for (String name : new TreeSet<>(names.configured())) {
+RegisteredApplication application = applications.get(name);
+if (application == null || !application.hasOffers()) {
+unused.computeIfAbsent(UpstreamSpec.localName(name), plain -> new ArrayList<>()).add(name);
+}
+}
+if (unused.isEmpty()) {
+return;
+}
+for (RegisteredApplication application : applications.values()) {
+String name = application.name();
+if (ApplicationNames.isQualified(name) && !names.configured().contains(name)) {
+unused.getOrDefault(UpstreamSpec.localName(name), List.of()).stream()
+.filter(former -> application.offers().stream().anyMatch(offer -> ApplicationNames.mayBelongTo(former, offer.rights())))
+.findFirst()
+.ifPresent(former -> add(RegistryProblem.SETTINGS_OF_FORMER_NAME.about(name, former)));
+}
+}
+}
 
     /**
      * Returns whether a tenant's application has settings under its full name. If not, the operator may have put the

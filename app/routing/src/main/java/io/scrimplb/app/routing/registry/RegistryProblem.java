@@ -196,7 +196,10 @@ public enum RegistryProblem implements ProblemCode {
                     + " add an endpoint only if its join token covers all of the application's domains and ports.",
             "Give the application its own name and domains, or join with a token that covers all"
                     + " domains and ports of the existing application.")),
-    SETTINGS_NOT_FOR_TENANT(ignored(
+    SETTINGS_OF_FORMER_NAME(warning(Subject.APPLICATION, "{name} may have lost its settings",
+"The application is served without the settings of applications/{application}, which no" + " application uses now. Its tenant may have moved it to another domain or port.",
+"If the settings are meant for this application, move them to applications/{name}.")),
+SETTINGS_NOT_FOR_TENANT(ignored(
             "The application is served without the settings of applications/{application}, because"
                     + " it belongs to a tenant, and those settings apply only to the operator's own"
                     + " application of that name.",

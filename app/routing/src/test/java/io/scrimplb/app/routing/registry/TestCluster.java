@@ -318,7 +318,7 @@ public final class TestCluster {
                 DEFAULT_PORT,
                 ApplicationDefaults.BUILT_IN.with(config),
                 ListenerTlsPolicy.OFF,
-                new ApplicationNames(config.owners(), scaled),
+                ApplicationNames.of(config, scaled),
                 Optional.empty());
         return new RegistryPolicy(claims, plain.retention(), plain.forwarding(), Set.of(), config);
     }
