@@ -171,6 +171,8 @@ class DnsIT {
                 start("shared", "\"dns\": {\"zone\": \"a.test\", \"address\": \"127.0.0.1:" + port + "\"}");
         String script = """
                 from socket import *
+                with open("/proc/self/comm", "w") as name:
+                    name.write("java")
                 server = socket(AF_INET, SOCK_DGRAM)
                 server.setsockopt(SOL_SOCKET, SO_REUSEPORT, 1)
                 server.bind(("127.0.0.1", %d))

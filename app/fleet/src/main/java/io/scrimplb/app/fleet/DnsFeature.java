@@ -38,6 +38,7 @@ public final class DnsFeature implements Feature, OwnNameServers {
     private final Peers peers;
     private final BooleanSupplier ready;
     private final Metrics metrics;
+private final boolean replacing;
     private boolean running;
     private volatile @Nullable DnsService service;
     private volatile long cachedUntilNanos = System.nanoTime();
@@ -45,19 +46,21 @@ public final class DnsFeature implements Feature, OwnNameServers {
     /**
      * @param cluster supplies the cluster membership; not needed until this feature starts
      * @param ready reports whether this load balancer can serve clients
+     * @param replacing whether this load balancer is taking over from another one
      */
     public DnsFeature(
             LoadBalancerConfig config,
             Supplier<Membership> cluster,
             Peers peers,
             BooleanSupplier ready,
-            Metrics metrics) {
+            Metrics metrics, boolean replacing) {
         this.config = config;
         this.dns = DnsConfig.of(config);
         this.cluster = cluster;
         this.peers = peers;
         this.ready = ready;
         this.metrics = metrics;
+this.replacing = replacing;
     }
 
     @Override
@@ -90,7 +93,7 @@ public final class DnsFeature implements Feature, OwnNameServers {
                     .map(VirtualIpConfig.Address::ip)
                     .toList();
             service = new DnsService(dns, virtual, cluster.get(), peers, ready, metrics);
-            service.start();
+            service.start(replacing);
         }
     }
 

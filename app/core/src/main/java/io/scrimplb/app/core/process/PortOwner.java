@@ -24,15 +24,12 @@ public final class PortOwner {
         return find(SocketTable.listeners(port, udp), "");
     }
 
-    /**
-     * Describes another program that holds one of the sockets. Processes with the same name as this one are skipped,
-     * because two of them share their ports during a handover.
-     */
+    /** Describes a process other than this one that holds one of the sockets. */
     public static Optional<String> otherProgram(List<SocketTable.Entry> listeners) {
-        return find(listeners, name(PROC.resolve("self")));
+        return find(listeners, target(PROC.resolve("self")));
     }
 
-    private static Optional<String> find(List<SocketTable.Entry> listeners, String skippedName) {
+    private static Optional<String> find(List<SocketTable.Entry> listeners, String skippedPid) {
         Set<String> sockets = listeners.stream()
                 .map(socket -> "socket:[" + socket.inode() + "]")
                 .collect(Collectors.toSet());
@@ -41,7 +38,7 @@ public final class PortOwner {
         }
         try (DirectoryStream<Path> processes = Files.newDirectoryStream(PROC, "[0-9]*")) {
             for (Path process : processes) {
-                if (!name(process).equals(skippedName) && hasOne(process, sockets)) {
+                if (!process.getFileName().toString().equals(skippedPid) && hasOne(process, sockets)) {
                     return Optional.of(name(process) + " (process " + process.getFileName() + ")");
                 }
             }

@@ -1,5 +1,6 @@
 package io.scrimplb.app.fleet.dns;
 
+import io.scrimplb.app.core.process.handover.HandoverServer;
 import com.sun.management.OperatingSystemMXBean;
 import io.scrimplb.app.core.dnsprovider.TxtStore;
 import io.scrimplb.app.core.metrics.Metrics;
@@ -178,12 +179,14 @@ public final class DnsService implements AutoCloseable {
         }
     }
 
-    public void start() {
+    /** @param replacing whether another process may still hold the port, because a handover is in progress */
+public void start(boolean replacing) {
         topic.subscribe(Runnable::run, this::received);
         worker.every(Duration.ZERO, TICK, this::tick);
         worker.every(Duration.ZERO, TICK.multipliedBy(TICKS_PER_HEARTBEAT), this::measureLoad);
         worker.every(Duration.ZERO, TICK.multipliedBy(TICKS_PER_HEARTBEAT), this::addressesChanged);
-        worker.every(SHARED_PORT_INTERVAL, this::checkForSharedPort);
+        Duration handover = replacing ? HandoverServer.START : Duration.ZERO;
+worker.every(handover.plus(SHARED_PORT_INTERVAL), SHARED_PORT_INTERVAL, this::checkForSharedPort);
         RecordUpdater records = updater;
         if (records != null) {
             updateWorker.every(TICK, () -> records.reconcile(toWrite, System.nanoTime()));

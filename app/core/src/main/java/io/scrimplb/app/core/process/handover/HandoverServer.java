@@ -40,7 +40,7 @@ public final class HandoverServer implements AutoCloseable {
     /**
      * Timeout for the new process to become ready after the old process has released its ports and left the cluster.
      */
-    private static final Duration START = Duration.ofMinutes(1);
+    public static final Duration START = Duration.ofMinutes(1);
 
     /**
      * Time between attempts to open the handover socket. An attempt can fail if the previous process hangs and keeps
