@@ -38,7 +38,7 @@ public final class DnsFeature implements Feature, OwnNameServers {
     private final Peers peers;
     private final BooleanSupplier ready;
     private final Metrics metrics;
-private final boolean replacing;
+    private final boolean replacing;
     private boolean running;
     private volatile @Nullable DnsService service;
     private volatile long cachedUntilNanos = System.nanoTime();
@@ -53,14 +53,15 @@ private final boolean replacing;
             Supplier<Membership> cluster,
             Peers peers,
             BooleanSupplier ready,
-            Metrics metrics, boolean replacing) {
+            Metrics metrics,
+            boolean replacing) {
         this.config = config;
         this.dns = DnsConfig.of(config);
         this.cluster = cluster;
         this.peers = peers;
         this.ready = ready;
         this.metrics = metrics;
-this.replacing = replacing;
+        this.replacing = replacing;
     }
 
     @Override

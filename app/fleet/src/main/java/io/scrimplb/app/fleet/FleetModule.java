@@ -108,7 +108,9 @@ public final class FleetModule implements FeatureModule {
                 balancer.settings(),
                 balancer.cluster()::joined,
                 balancer.peers(),
-                balancer::isReady, balancer.metrics(), balancer.isReplacing());
+                balancer::isReady,
+                balancer.metrics(),
+                balancer.isReplacing());
         balancer.add(dns);
         balancer.extend(new BalancerExtension() {
             @Override

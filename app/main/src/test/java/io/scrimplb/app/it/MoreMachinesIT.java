@@ -85,22 +85,25 @@ class MoreMachinesIT {
     }
 
     @Test
-void addSaysThatTheOperatorHasDrainedTheBackend() throws Exception {
-Machine first = machine("first");
-first.config().putObject("load-balancer-config").putArray("allowed-listen-ports").add(port);
-first.startBalancer();
-Machine web = machine("web");
-web.start("backend", "--join", invitation(first.run("invite", "web")), "--app", application("shop", port));
-Waiting.routed(port, HOST, "shop");
-first.run("drain", "--backend", "web");
+    void addSaysThatTheOperatorHasDrainedTheBackend() throws Exception {
+        Machine first = machine("first");
+        first.config()
+                .putObject("load-balancer-config")
+                .putArray("allowed-listen-ports")
+                .add(port);
+        first.startBalancer();
+        Machine web = machine("web");
+        web.start("backend", "--join", invitation(first.run("invite", "web")), "--app", application("shop", port));
+        Waiting.routed(port, HOST, "shop");
+        first.run("drain", "--backend", "web");
 
-Scrimp add = web.start("add", application("wiki", port));
+        Scrimp add = web.start("add", application("wiki", port));
 
-assertThat(add.awaitExit()).isZero();
-assertThat(add.report()).contains("'scrimp drain --backend web --undo'");
-}
+        assertThat(add.awaitExit()).isZero();
+        assertThat(add.report()).contains("'scrimp drain --backend web --undo'");
+    }
 
-@Test
+    @Test
     void twoMachinesShareTheRequestsAndOneTakesOverWhenTheOtherDies() throws Exception {
         Site site = new Site(rig, directory);
         Admin admin = site.balancer().admin();

@@ -1,6 +1,5 @@
 package io.scrimplb.app.fleet.dns;
 
-import io.scrimplb.app.core.process.handover.HandoverServer;
 import com.sun.management.OperatingSystemMXBean;
 import io.scrimplb.app.core.dnsprovider.TxtStore;
 import io.scrimplb.app.core.metrics.Metrics;
@@ -10,6 +9,7 @@ import io.scrimplb.app.core.peers.Peers;
 import io.scrimplb.app.core.peers.Topic;
 import io.scrimplb.app.core.process.Problems;
 import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.core.process.handover.HandoverServer;
 import io.scrimplb.app.fleet.catalogue.FleetProblem;
 import io.scrimplb.app.fleet.config.DnsConfig;
 import io.scrimplb.app.model.problem.Problem;
@@ -180,13 +180,13 @@ public final class DnsService implements AutoCloseable {
     }
 
     /** @param replacing whether another process may still hold the port, because a handover is in progress */
-public void start(boolean replacing) {
+    public void start(boolean replacing) {
         topic.subscribe(Runnable::run, this::received);
         worker.every(Duration.ZERO, TICK, this::tick);
         worker.every(Duration.ZERO, TICK.multipliedBy(TICKS_PER_HEARTBEAT), this::measureLoad);
         worker.every(Duration.ZERO, TICK.multipliedBy(TICKS_PER_HEARTBEAT), this::addressesChanged);
         Duration handover = replacing ? HandoverServer.START : Duration.ZERO;
-worker.every(handover.plus(SHARED_PORT_INTERVAL), SHARED_PORT_INTERVAL, this::checkForSharedPort);
+        worker.every(handover.plus(SHARED_PORT_INTERVAL), SHARED_PORT_INTERVAL, this::checkForSharedPort);
         RecordUpdater records = updater;
         if (records != null) {
             updateWorker.every(TICK, () -> records.reconcile(toWrite, System.nanoTime()));

@@ -3,6 +3,7 @@ package io.scrimplb.app.fleet.tree;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.core.certificates.TestCertificateAuthority;
+import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.routing.registry.TestCluster;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
@@ -98,6 +99,39 @@ class BranchAnnouncementTest {
         top.cluster.backend("direct", guarded);
         assertThat(top.upstream("shop").filters()).hasAtLeastOneElementOfType(AllowSpec.class);
         assertThat(top.cluster.problems()).isEmpty();
+    }
+
+    @Test
+    void aChildGetsNoRequestsWhileTheParentRemovesTheirPassword() {
+        Application guarded = SimulatedLevel.application(
+                "shop", null, "{\"filters\":[{\"auth\":{\"users\":{\"anna\":\"$2b$10$" + "a".repeat(53) + "\"}}}]}");
+        leaf.cluster.backend("host", guarded);
+        leaf.tell(top);
+
+        top.cluster.backend("direct", guarded);
+        assertThat(top.upstream("shop").endpoints())
+                .singleElement()
+                .matches(endpoint -> endpoint.child().isEmpty());
+        assertThat(top.cluster.problems()).anyMatch(problem -> problem.contains("could not authenticate"));
+
+        top.cluster.announce("direct");
+        assertThat(top.upstream("shop").endpoints())
+                .singleElement()
+                .matches(endpoint -> endpoint.child().isPresent());
+        assertThat(top.upstream("shop").filters()).noneMatch(AuthSpec::isAuth);
+    }
+
+    @Test
+    void headersThatBothLevelsAddAreReported() {
+        Application adding = SimulatedLevel.application(
+                "shop", null, "{\"filters\":[{\"headers\":{\"response\":{\"add\":{\"X-A\":\"1\"}}}}]}");
+        leaf.cluster.backend("host", adding);
+        leaf.tell(top);
+
+        top.cluster.backend("direct", adding);
+
+        assertThat(top.upstream("shop").endpoints()).hasSize(2);
+        assertThat(top.cluster.problems()).singleElement().asString().contains("adds them again");
     }
 
     @Test

@@ -1,10 +1,8 @@
 package io.scrimplb.app.routing.registry;
 
-import io.scrimplb.app.model.schema.BadValueException;
 import io.scrimplb.app.core.config.SharedConfig;
-import java.util.HashSet;
-import java.util.List;
 import io.scrimplb.app.model.application.ApplicationOwner;
+import io.scrimplb.app.model.schema.BadValueException;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.Branch;
 import io.scrimplb.membership.Claims;
@@ -13,6 +11,8 @@ import io.scrimplb.proxy.spec.UpstreamSpec;
 import java.nio.charset.StandardCharsets;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
@@ -29,7 +29,8 @@ import java.util.UUID;
  *     allows exactly these domains
  * @param configured the qualified names for which the operator has set settings or maintenance
  */
-public record ApplicationNames(Map<String, ApplicationOwner> owners, Map<String, Set<String>> scaled, Set<String> configured) {
+public record ApplicationNames(
+        Map<String, ApplicationOwner> owners, Map<String, Set<String>> scaled, Set<String> configured) {
     /** An instance with no reserved names and no autoscaled applications. */
     static final ApplicationNames NONE = new ApplicationNames(Map.of(), Map.of(), Set.of());
 
@@ -39,19 +40,20 @@ public record ApplicationNames(Map<String, ApplicationOwner> owners, Map<String,
     public ApplicationNames {
         owners = Map.copyOf(owners);
         scaled = Map.copyOf(scaled);
-configured = Set.copyOf(configured);
-}
+        configured = Set.copyOf(configured);
+    }
 
-public static ApplicationNames of(SharedConfig shared, Map<String, Set<String>> scaled) {
-Set<String> configured = new HashSet<>();
-for (String name : shared.applications().keySet()) {
-SharedConfig.ApplicationOverride override = shared.application(name);
-if (isQualified(name) && (!override.settings().isEmpty() || override.maintenance().isPresent())) {
-configured.add(name);
-}
-}
-return new ApplicationNames(shared.owners(), scaled, configured);
-}
+    public static ApplicationNames of(SharedConfig shared, Map<String, Set<String>> scaled) {
+        Set<String> configured = new HashSet<>();
+        for (String name : shared.applications().keySet()) {
+            SharedConfig.ApplicationOverride override = shared.application(name);
+            if (isQualified(name)
+                    && (!override.settings().isEmpty() || override.maintenance().isPresent())) {
+                configured.add(name);
+            }
+        }
+        return new ApplicationNames(shared.owners(), scaled, configured);
+    }
 
     /**
      * Returns the unique name of a tenant's application, such as {@code shop@example.com}. Reserved names and
@@ -87,10 +89,12 @@ return new ApplicationNames(shared.owners(), scaled, configured);
      * Returns the hosts after which an application may be named. Hosts under whose name the operator has configured it
      * are preferred, so that adding a shorter domain does not remove the operator's protection.
      */
-private Collection<String> namingHosts(String name, RouteSet routes, int defaultPort) {
-List<String> preferred = routes.hosts().stream().filter(host -> configured.contains(name + '@' + place(List.of(host), routes.port(), defaultPort))).toList();
-return preferred.isEmpty() ? routes.hosts() : preferred;
-}
+    private Collection<String> namingHosts(String name, RouteSet routes, int defaultPort) {
+        List<String> preferred = routes.hosts().stream()
+                .filter(host -> configured.contains(name + '@' + place(List.of(host), routes.port(), defaultPort)))
+                .toList();
+        return preferred.isEmpty() ? routes.hosts() : preferred;
+    }
 
     /**
      * Returns whether a tenant matches an application's {@code owner} setting. For example, {@code "example.com:8443"}
@@ -133,14 +137,17 @@ return preferred.isEmpty() ? routes.hosts() : preferred;
     }
 
     /** Returns whether a tenant's rights allow the domain and port in a qualified name. */
-static boolean mayBelongTo(String qualified, Claims rights) {
-try {
-ApplicationOwner owner = ApplicationOwner.parse(ownerOf(qualified));
-return owner.domain().isPresent() ? rights.allowsDomain(owner.domain().get()) && owner.port().map(rights::allowsPort).orElse(true) : rights.allowsWholePort(owner.port().orElseThrow());
-} catch (BadValueException notADomainOrPort) {
-return false;
-}
-}
+    static boolean mayBelongTo(String qualified, Claims rights) {
+        try {
+            ApplicationOwner owner = ApplicationOwner.parse(ownerOf(qualified));
+            return owner.domain().isPresent()
+                    ? rights.allowsDomain(owner.domain().get())
+                            && owner.port().map(rights::allowsPort).orElse(true)
+                    : rights.allowsWholePort(owner.port().orElseThrow());
+        } catch (BadValueException notADomainOrPort) {
+            return false;
+        }
+    }
 
     /**
      * Returns instructions that tell an operator how to give a tenant's application its unqualified name, such as

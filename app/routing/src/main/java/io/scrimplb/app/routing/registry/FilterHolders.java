@@ -1,5 +1,9 @@
 package io.scrimplb.app.routing.registry;
 
+import io.scrimplb.app.model.application.AuthSpec;
+import io.scrimplb.proxy.spec.ClientCertificateSpec;
+import io.scrimplb.proxy.spec.FilterSpec;
+import io.scrimplb.proxy.spec.HeadersSpec;
 import io.scrimplb.proxy.spec.RewriteSpec;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -39,6 +43,35 @@ record FilterHolders(List<Offer> offers) {
         // If we cannot parse a backend's settings, it gets no requests anyway. Still count it as compatible, so that
         // its routes are not handed to another application.
         return offer.terms().settings().isEmpty() || offer.hasFiltersOf(decisive);
+    }
+
+    /**
+     * Returns the filters of a directly attached backend that have a different effect if a child load balancer runs them
+     * again. We must run them for the child's requests too, because filters run before an endpoint is chosen.
+     * Rewrites are handled by {@link #admits}.
+     */
+    static List<FilterSpec> repeatedByChild(Offer decisive, Offer offer) {
+        return !offer.isChild()
+                ? List.of()
+                : decisive.filters().stream()
+                        .filter(filter -> !isRepeatable(filter.unconditional())
+                                && !offer.filters().contains(filter))
+                        .toList();
+    }
+
+    /** Returns whether a child load balancer would reject requests, because our filters have used up their credentials. */
+    static boolean lacksCredentials(Offer decisive, Offer offer) {
+        return offer.isChild() && repeatedByChild(decisive, offer).stream().anyMatch(AuthSpec::isAuth);
+    }
+
+    private static boolean isRepeatable(FilterSpec filter) {
+        if (filter instanceof HeadersSpec headers) {
+            return headers.request().add().isEmpty() && headers.response().add().isEmpty();
+        }
+        if (filter instanceof AuthSpec auth) {
+            return auth.basic().forwardsPassword();
+        }
+        return !(filter instanceof ClientCertificateSpec);
     }
 
     /**

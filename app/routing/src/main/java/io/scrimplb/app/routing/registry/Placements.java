@@ -1,7 +1,6 @@
 package io.scrimplb.app.routing.registry;
 
 import io.scrimplb.app.core.certificates.CertificateNames;
-import io.scrimplb.proxy.spec.AdminState;
 import io.scrimplb.app.model.application.Effects;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.model.problem.Problem;
@@ -12,6 +11,7 @@ import io.scrimplb.membership.Inquiry;
 import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.membership.Placement;
 import io.scrimplb.membership.wire.WireLimits;
+import io.scrimplb.proxy.spec.AdminState;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
@@ -121,16 +121,20 @@ record Placements(Plan plan, ApplicationTable applications, OfferIntake intake, 
                     "requests are shared with other endpoints that have the same application name; 'scrimp status' lists them");
         }
         notes.addAll(plan.localHttpsNotes(Set.of(name)));
-if (member.isBackend() && isDrainedByOperator(name, present)) {
-notes.add(name + " is drained or disabled on this machine, and receives no requests here until the operator runs" + " 'scrimp drain --backend " + member.name() + " --undo' on a load balancer");
-}
+        if (member.isBackend() && isDrainedByOperator(name, present)) {
+            notes.add(name
+                    + " is drained or disabled on this machine, and receives no requests here until the operator runs"
+                    + " 'scrimp drain --backend " + member.name() + " --undo' on a load balancer");
+        }
         return served(number, name, first(routes), isOpen, notes);
     }
 
     private boolean isDrainedByOperator(String name, Offer offer) {
-var decisions = OperatorDecisions.of(plan.policy().operator().shared(), plan.sources(), now.wall());
-return !offer.endpoints().isEmpty() && offer.endpoints().stream().noneMatch(endpoint -> decisions.state(name, offer, endpoint) == AdminState.ENABLED);
-}
+        var decisions = OperatorDecisions.of(plan.policy().operator().shared(), plan.sources(), now.wall());
+        return !offer.endpoints().isEmpty()
+                && offer.endpoints().stream()
+                        .noneMatch(endpoint -> decisions.state(name, offer, endpoint) == AdminState.ENABLED);
+    }
 
     /**
      * Previews the effects of removing a member's application.

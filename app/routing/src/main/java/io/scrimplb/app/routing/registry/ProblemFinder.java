@@ -1,7 +1,5 @@
 package io.scrimplb.app.routing.registry;
 
-import java.util.TreeSet;
-import java.util.ArrayList;
 import io.scrimplb.app.core.config.SharedConfig;
 import io.scrimplb.app.core.process.Problems;
 import io.scrimplb.app.model.application.ApplicationVersion;
@@ -17,6 +15,7 @@ import io.scrimplb.proxy.spec.TunnelAddress;
 import io.scrimplb.proxy.spec.UpstreamSpec;
 import java.net.InetSocketAddress;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -25,6 +24,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /** Collects the problems that a person has to fix, and remembers when each one was first seen. */
@@ -286,6 +286,16 @@ final class ProblemFinder {
                                 decisive.get().source(),
                                 endpointSuffix(decisive.get())),
                         offer.source()));
+            } else if (!FilterHolders.repeatedByChild(decisive.get(), offer).isEmpty()) {
+                RegistryProblem problem = FilterHolders.lacksCredentials(decisive.get(), offer)
+                        ? RegistryProblem.CHILD_LACKS_CREDENTIALS
+                        : RegistryProblem.CHILD_REPEATS_HEADERS;
+                findings.add(new Finding(
+                        problem.about(
+                                application.name(),
+                                offer.source(),
+                                decisive.get().source()),
+                        offer.source()));
             } else if (!differences.isEmpty() && offer.answers()) {
                 findings.add(new Finding(
                         RegistryProblem.SETTINGS_DIFFER.about(
@@ -359,27 +369,29 @@ final class ProblemFinder {
      * Reports settings that a tenant's application seems to have lost by moving to another domain or port. They are not
      * applied, because they may belong to a different application that is merely down.
      */
-void findSettingsOfFormerNames(ApplicationNames names) {
-Map<String, List<String>> unused = new HashMap<>();
-for (String name : new TreeSet<>(names.configured())) {
-RegisteredApplication application = applications.get(name);
-if (application == null || !application.hasOffers()) {
-unused.computeIfAbsent(UpstreamSpec.localName(name), plain -> new ArrayList<>()).add(name);
-}
-}
-if (unused.isEmpty()) {
-return;
-}
-for (RegisteredApplication application : applications.values()) {
-String name = application.name();
-if (ApplicationNames.isQualified(name) && !names.configured().contains(name)) {
-unused.getOrDefault(UpstreamSpec.localName(name), List.of()).stream()
-.filter(former -> application.offers().stream().anyMatch(offer -> ApplicationNames.mayBelongTo(former, offer.rights())))
-.findFirst()
-.ifPresent(former -> add(RegistryProblem.SETTINGS_OF_FORMER_NAME.about(name, former)));
-}
-}
-}
+    void findSettingsOfFormerNames(ApplicationNames names) {
+        Map<String, List<String>> unused = new HashMap<>();
+        for (String name : new TreeSet<>(names.configured())) {
+            RegisteredApplication application = applications.get(name);
+            if (application == null || !application.hasOffers()) {
+                unused.computeIfAbsent(UpstreamSpec.localName(name), plain -> new ArrayList<>())
+                        .add(name);
+            }
+        }
+        if (unused.isEmpty()) {
+            return;
+        }
+        for (RegisteredApplication application : applications.values()) {
+            String name = application.name();
+            if (ApplicationNames.isQualified(name) && !names.configured().contains(name)) {
+                unused.getOrDefault(UpstreamSpec.localName(name), List.of()).stream()
+                        .filter(former -> application.offers().stream()
+                                .anyMatch(offer -> ApplicationNames.mayBelongTo(former, offer.rights())))
+                        .findFirst()
+                        .ifPresent(former -> add(RegistryProblem.SETTINGS_OF_FORMER_NAME.about(name, former)));
+            }
+        }
+    }
 
     /**
      * Returns whether a tenant's application has settings under its full name. If not, the operator may have put the

@@ -508,7 +508,9 @@ final class RegisteredApplication implements Cloneable {
     }
 
     private static Predicate<Offer> admission(Optional<Offer> decisive) {
-        return offer -> decisive.isEmpty() || FilterHolders.admits(decisive.get(), offer);
+        return offer -> decisive.isEmpty()
+                || (FilterHolders.admits(decisive.get(), offer)
+                        && !FilterHolders.lacksCredentials(decisive.get(), offer));
     }
 
     /**

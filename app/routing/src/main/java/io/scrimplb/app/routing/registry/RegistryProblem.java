@@ -191,15 +191,29 @@ public enum RegistryProblem implements ProblemCode {
             "{source}{endpoint} is left out, because its filters differ from those of"
                     + " {other}{other-endpoint}. All endpoints of an application must have the same filters.",
             "Use the same filters in both definitions, or rename one of the applications.")),
+    CHILD_LACKS_CREDENTIALS(leftOut(
+            "The child load balancer {source} is left out, because the filters of {other} authenticate"
+                    + " clients here, and the child could not authenticate them again.",
+            "Move the authentication from the backends to applications/{name} on the parent, or attach"
+                    + " all backends to the same level.")),
+    CHILD_REPEATS_HEADERS(warning(
+            Subject.APPLICATION,
+            "Headers of {name} may be added twice",
+            "The filters of {other} add headers here, and the child load balancer {source} adds them"
+                    + " again if its backends have the same filters.",
+            "Use 'set' instead of 'add', or attach all backends to the same level.")),
     APPLICATION_OF_OTHER_OWNER(leftOut(
             "{source} is left out, because the application belongs to {owner}. Another backend can"
                     + " add an endpoint only if its join token covers all of the application's domains and ports.",
             "Give the application its own name and domains, or join with a token that covers all"
                     + " domains and ports of the existing application.")),
-    SETTINGS_OF_FORMER_NAME(warning(Subject.APPLICATION, "{name} may have lost its settings",
-"The application is served without the settings of applications/{application}, which no" + " application uses now. Its tenant may have moved it to another domain or port.",
-"If the settings are meant for this application, move them to applications/{name}.")),
-SETTINGS_NOT_FOR_TENANT(ignored(
+    SETTINGS_OF_FORMER_NAME(warning(
+            Subject.APPLICATION,
+            "{name} may have lost its settings",
+            "The application is served without the settings of applications/{application}, which no"
+                    + " application uses now. Its tenant may have moved it to another domain or port.",
+            "If the settings are meant for this application, move them to applications/{name}.")),
+    SETTINGS_NOT_FOR_TENANT(ignored(
             "The application is served without the settings of applications/{application}, because"
                     + " it belongs to a tenant, and those settings apply only to the operator's own"
                     + " application of that name.",

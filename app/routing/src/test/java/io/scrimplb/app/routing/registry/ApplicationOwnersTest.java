@@ -68,29 +68,31 @@ class ApplicationOwnersTest {
     }
 
     @Test
-void settingsStayInForceWhenATenantAddsAShorterDomain() {
-Claims tenant = token(HOST, "b.test");
-cluster.limited("web", tenant, http("blog", HOST));
-cluster.decide("applications", "blog@" + HOST, "{" + PASSWORD + "}");
-awayForDays("web");
+    void settingsStayInForceWhenATenantAddsAShorterDomain() {
+        Claims tenant = token(HOST, "b.test");
+        cluster.limited("web", tenant, http("blog", HOST));
+        cluster.decide("applications", "blog@" + HOST, "{" + PASSWORD + "}");
+        awayForDays("web");
 
-cluster.limited("web", tenant, http("blog", HOST, "b.test")).limited("evil", INTRUDER, http("blog", HOST, "evil.test"));
+        cluster.limited("web", tenant, http("blog", HOST, "b.test"))
+                .limited("evil", INTRUDER, http("blog", HOST, "evil.test"));
 
-assertThat(getsPassword(HOST)).isTrue();
-assertThat(getsPassword("b.test")).isTrue();
-assertThat(getsPassword("evil.test")).isFalse();
-}
+        assertThat(getsPassword(HOST)).isTrue();
+        assertThat(getsPassword("b.test")).isTrue();
+        assertThat(getsPassword("evil.test")).isFalse();
+    }
 
-@Test
-void settingsThatATenantLeavesBehindAtItsFormerDomainAreReported() {
-cluster.decide("applications", "blog@" + HOST, "{" + PASSWORD + "}");
+    @Test
+    void settingsThatATenantLeavesBehindAtItsFormerDomainAreReported() {
+        cluster.decide("applications", "blog@" + HOST, "{" + PASSWORD + "}");
 
-cluster.limited("web", token(HOST, "b.test"), http("blog", "b.test")).limited("evil", INTRUDER, http("blog", "evil.test"));
+        cluster.limited("web", token(HOST, "b.test"), http("blog", "b.test"))
+                .limited("evil", INTRUDER, http("blog", "evil.test"));
 
-assertThat(cluster.problems()).singleElement().asString().contains("blog@b.test", "applications/blog@" + HOST);
-}
+        assertThat(cluster.problems()).singleElement().asString().contains("blog@b.test", "applications/blog@" + HOST);
+    }
 
-@Test
+    @Test
     void aNameThatIsGivenToAPortDoesNotGoToATenantAtAnotherPort() {
         cluster.decide("applications", "db", "{'owner':':8500'}");
 

@@ -1,7 +1,6 @@
 package io.scrimplb.app.access.auth.oidc;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import java.util.Collection;
 import io.scrimplb.app.core.peers.MapStorage;
 import io.scrimplb.app.core.peers.Peers;
 import io.scrimplb.app.core.peers.ReplicatedTable;
@@ -12,6 +11,7 @@ import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.core.process.state.SavedStates;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -46,7 +46,10 @@ public final class Logouts implements AutoCloseable {
      * @param sessions newest first
      * @param users the number of accounts in {@code sessions}, stored so that lookups need not count them
      */
-    record Bucket(String key, List<Ended> sessions, @JsonInclude(JsonInclude.Include.NON_DEFAULT) int users) {
+    record Bucket(
+            String key,
+            List<Ended> sessions,
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) int users) {
         Bucket(String key, List<Ended> sessions) {
             this(key, sessions, countUsers(sessions));
         }
@@ -57,7 +60,9 @@ public final class Logouts implements AutoCloseable {
 
         /** Returns how many sessions are listed per user. It never grows in a bucket, which would revive cookies. */
         private static int share(int users) {
-            return users * SESSIONS_PER_USER <= SESSIONS_PER_BUCKET ? SESSIONS_PER_USER : Math.max(1, SESSIONS_PER_BUCKET / users);
+            return users * SESSIONS_PER_USER <= SESSIONS_PER_BUCKET
+                    ? SESSIONS_PER_USER
+                    : Math.max(1, SESSIONS_PER_BUCKET / users);
         }
 
         Bucket merge(Bucket other) {
@@ -65,12 +70,11 @@ public final class Logouts implements AutoCloseable {
                     Comparator.comparingLong(Ended::created).reversed().thenComparing(Ended::id));
             all.addAll(sessions);
             all.addAll(other.sessions);
-int share = share(countUsers(all));
+            int share = share(countUsers(all));
             Map<Long, Integer> counts = new HashMap<>();
             List<Ended> kept = new ArrayList<>();
             for (Ended session : all) {
-                if (kept.size() < SESSIONS_PER_BUCKET
-                        && counts.merge(session.account(), 1, Integer::sum) <= share) {
+                if (kept.size() < SESSIONS_PER_BUCKET && counts.merge(session.account(), 1, Integer::sum) <= share) {
                     kept.add(session);
                 }
             }

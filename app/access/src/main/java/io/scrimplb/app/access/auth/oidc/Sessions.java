@@ -154,7 +154,12 @@ public final class Sessions {
         if (session == null) {
             return null;
         }
-        byte[] identity = String.join("\n", login.name(), config.clientSecret().orElse(""), session.user().subject()).getBytes(StandardCharsets.UTF_8);
+        byte[] identity = String.join(
+                        "\n",
+                        login.name(),
+                        config.clientSecret().orElse(""),
+                        session.user().subject())
+                .getBytes(StandardCharsets.UTF_8);
         long account = ByteBuffer.wrap(JdkCrypto.sha256(identity)).getLong();
         Known known = new Known(cookie.substring(0, NONCE_CHARS), account, session, headers(session.user()));
         present.entries()

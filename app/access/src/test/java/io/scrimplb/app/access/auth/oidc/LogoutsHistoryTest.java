@@ -1,17 +1,17 @@
 package io.scrimplb.app.access.auth.oidc;
 
-import org.junit.jupiter.params.provider.ValueSource;
-import org.junit.jupiter.params.ParameterizedTest;
-import io.scrimplb.app.core.peers.TableDefinition;
-import java.util.Random;
-import java.util.Collections;
-import java.util.ArrayList;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.core.peers.TableDefinition;
 import io.scrimplb.app.core.peers.TableSimulation;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.Random;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class LogoutsHistoryTest {
     private static Sessions.Known session(int number) {
@@ -66,30 +66,33 @@ final class LogoutsHistoryTest {
         assertThat(bucket.rejects(new Logouts.Ended(2, 0, "neighbour"))).isFalse();
     }
 
-@ParameterizedTest
-@ValueSource(ints = {8, 20, 64, 127})
-void collidingAccountsEndNoSessionOfAnotherUser(int accounts) {
-List<Logouts.Ended> flood = IntStream.range(0, 1_000).mapToObj(number -> new Logouts.Ended(number % accounts, number / 50, "id " + number)).toList();
-List<Logouts.Bucket> changes = new ArrayList<>();
-flood.forEach(session -> changes.add(new Logouts.Bucket("1", List.of(session))));
+    @ParameterizedTest
+    @ValueSource(ints = {8, 20, 64, 127})
+    void collidingAccountsEndNoSessionOfAnotherUser(int accounts) {
+        List<Logouts.Ended> flood = IntStream.range(0, 1_000)
+                .mapToObj(number -> new Logouts.Ended(number % accounts, number / 50, "id " + number))
+                .toList();
+        List<Logouts.Bucket> changes = new ArrayList<>();
+        flood.forEach(session -> changes.add(new Logouts.Bucket("1", List.of(session))));
 
-Logouts.Bucket bucket = changes.stream().reduce(Logouts.Bucket::merge).orElseThrow();
+        Logouts.Bucket bucket = changes.stream().reduce(Logouts.Bucket::merge).orElseThrow();
 
-assertThat(bucket.rejects(new Logouts.Ended(-1, 0, "neighbour"))).isFalse();
-assertThat(bucket.sessions()).hasSizeLessThanOrEqualTo(Logouts.SESSIONS_PER_BUCKET);
-assertThat(flood).allMatch(bucket::rejects);
-Collections.shuffle(changes, new Random(accounts));
-assertThat(changes.stream().reduce(Logouts.Bucket::merge)).contains(bucket);
-}
+        assertThat(bucket.rejects(new Logouts.Ended(-1, 0, "neighbour"))).isFalse();
+        assertThat(bucket.sessions()).hasSizeLessThanOrEqualTo(Logouts.SESSIONS_PER_BUCKET);
+        assertThat(flood).allMatch(bucket::rejects);
+        Collections.shuffle(changes, new Random(accounts));
+        assertThat(changes.stream().reduce(Logouts.Bucket::merge)).contains(bucket);
+    }
 
-@Test
-void aSavedBucketNeedsNoCountOfUsers() throws Exception {
-var codec = TableDefinition.of("logouts", Logouts.Bucket.class, Logouts.Bucket::key).codec();
-var saved = new Logouts.Bucket("1", List.of(new Logouts.Ended(1, 1, "id")), 0);
+    @Test
+    void aSavedBucketNeedsNoCountOfUsers() throws Exception {
+        var codec = TableDefinition.of("logouts", Logouts.Bucket.class, Logouts.Bucket::key)
+                .codec();
+        var saved = new Logouts.Bucket("1", List.of(new Logouts.Ended(1, 1, "id")), 0);
 
-String text = codec.encoder().apply(List.of(saved));
+        String text = codec.encoder().apply(List.of(saved));
 
-assertThat(text).doesNotContain("users");
-assertThat(codec.decoder().decode(text)).containsExactly(saved);
-}
+        assertThat(text).doesNotContain("users");
+        assertThat(codec.decoder().decode(text)).containsExactly(saved);
+    }
 }

@@ -106,25 +106,25 @@ class SessionKeysTest {
         assertThat(expiring.of(request)).isNull();
     }
 
-@Test
-void theHashOfAnAccountDependsOnTheClientSecret() {
-assertThat(account("one")).isEqualTo(account("one")).isNotEqualTo(account("other"));
-}
+    @Test
+    void theHashOfAnAccountDependsOnTheClientSecret() {
+        assertThat(account("one")).isEqualTo(account("one")).isNotEqualTo(account("other"));
+    }
 
-private long account(String clientSecret) {
-LoginConfig login = new LoginConfig("sso", config(clientSecret), List.of(), List.of(), List.of("app.test"));
-Sessions sessions = new Sessions(login, config(clientSecret), () -> List.of(SECRET), known -> false, clock);
-Session fresh = new Session(new User("anna", "", "", List.of()), sessions.now(), false, 0);
-String sealed = keys("sso", clientSecret, SECRET).seal(fresh, SITE);
-return Objects.requireNonNull(sessions.of(requestWith(sealed))).account();
-}
+    private long account(String clientSecret) {
+        LoginConfig login = new LoginConfig("sso", config(clientSecret), List.of(), List.of(), List.of("app.test"));
+        Sessions sessions = new Sessions(login, config(clientSecret), () -> List.of(SECRET), known -> false, clock);
+        Session fresh = new Session(new User("anna", "", "", List.of()), sessions.now(), false, 0);
+        String sealed = keys("sso", clientSecret, SECRET).seal(fresh, SITE);
+        return Objects.requireNonNull(sessions.of(requestWith(sealed))).account();
+    }
 
-private static BrowserRequest requestWith(String cookie) {
+    private static BrowserRequest requestWith(String cookie) {
         byte[] bytes = ("GET / HTTP/1.1\r\nHost: app.test\r\nCookie: scrimp_login.sso=" + cookie + "\r\n\r\n")
                 .getBytes(StandardCharsets.US_ASCII);
         RequestHead head = new RequestHead();
         assertThat(head.parse(bytes, bytes.length, new LimitSpec(bytes.length, 10, 1)))
                 .isNull();
-return new BrowserRequest(head, false);
-}
+        return new BrowserRequest(head, false);
+    }
 }
