@@ -25,6 +25,12 @@ final class CgiHead {
     private static final Pattern STATUS = Pattern.compile("[2-5][0-9][0-9]( .*)?", Pattern.DOTALL);
     private static final Pattern LENGTH = Pattern.compile("[0-9]{1,18}");
 
+    /**
+     * A line that results from a common mistake such as {@code header('Pragma', 'no-cache')} or {@code
+     * header('charset=utf-8')}. It is ignored, because such scripts work with nginx.
+     */
+    private static final Pattern STRAY_WORD = Pattern.compile("\\p{Graph}+\r?");
+
     /** The headers with which a script asks Apache or lighttpd to send a file. */
     private static final Pattern SENDFILE = Pattern.compile("(?i)x-sendfile.*|x-lighttpd-send-.*");
 
@@ -75,6 +81,9 @@ final class CgiHead {
     private void add(String text) {
         int colon = text.indexOf(':');
         if (colon < 0) {
+            if (STRAY_WORD.matcher(text).matches()) {
+                return;
+            }
             throw new IllegalArgumentException("a line has no colon");
         }
         if (headers.size() == ResponseHead.MAX_LINES) {

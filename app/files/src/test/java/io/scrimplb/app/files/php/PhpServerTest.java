@@ -323,8 +323,20 @@ final class PhpServerTest {
     }
 
     @ParameterizedTest
+    @ValueSource(strings = {"Content-Type", "Content-Length", "Status", "charset=utf-8", "application/json"})
+    void aStrayWordAmongTheHeadersIsIgnored(String word) throws IOException {
+        start(0);
+        Reply reply = answer(word + "\r\nX-Next: kept\r\n\r\nbody");
+
+        assertThat(reply.status()).isEqualTo(200);
+        assertThat(reply.headers()).containsValue("kept");
+        assertThat(reply.body()).isEqualTo("body");
+    }
+
+    @ParameterizedTest
     @CsvSource({
         "X-Sendfile: /a, 502",
+        "not a header, 502",
         "Status: 204, 204",
         "Status: 205, 205",
         "Status: 304, 304",
