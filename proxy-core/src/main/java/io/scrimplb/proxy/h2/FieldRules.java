@@ -47,6 +47,17 @@ final class FieldRules {
                 return "a field value with a forbidden character";
             }
         }
+        return null;
+    }
+
+    /**
+     * Checks that a value has no white space around it (RFC 9113, 8.2.1). Responses and trailers are exempt, because
+     * gRPC servers send error messages such as {@code "no such user: "} unchanged. The white space is harmless there,
+     * since it is not part of the value once the field is in HTTP/1.1 form.
+     *
+     * @return a constant error message, or null if the value is valid
+     */
+    static @Nullable String unpadded(byte[] b, int start, int end) {
         if (end > start && (Ascii.isBlank(b[start]) || Ascii.isBlank(b[end - 1]))) {
             return "a field value that begins or ends with white space";
         }

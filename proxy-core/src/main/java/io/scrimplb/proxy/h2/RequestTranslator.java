@@ -98,6 +98,9 @@ public final class RequestTranslator {
                 regular = true;
                 fault = regular(in, i);
             }
+            if (fault == null) {
+                fault = FieldRules.unpadded(b, to, in.valueEnd[i]);
+            }
             if (fault != null) {
                 return fault;
             }

@@ -148,6 +148,13 @@ class GrpcTest {
                     .asRuntimeException());
             return;
         }
+        if (asked.startsWith("padded")) {
+            if (asked.endsWith("trailer")) {
+                to.onNext(asked);
+            }
+            to.onError(Status.NOT_FOUND.withDescription(" no such user: ").asRuntimeException());
+            return;
+        }
         to.onNext(asked);
         to.onCompleted();
     }
@@ -257,6 +264,14 @@ class GrpcTest {
     }
 
     // ---- Calls
+
+    @Test
+    void anErrorMessageWithWhiteSpaceAroundItKeepsItsStatus() throws IOException {
+        ManagedChannel channel = start();
+
+        assertThatThrownBy(() -> call(channel, "padded head")).hasMessage("NOT_FOUND: no such user:");
+        assertThatThrownBy(() -> call(channel, "padded trailer")).hasMessage("NOT_FOUND: no such user:");
+    }
 
     @Test
     void callsOfAllFourKindsPass() throws Exception {
