@@ -10,6 +10,7 @@ import io.netty.handler.codec.http2.Http2Stream;
 import io.scrimplb.proxy.exchange.EndpointStream;
 import io.scrimplb.proxy.exchange.Exchange;
 import io.scrimplb.proxy.http.HeaderEdits;
+import io.scrimplb.proxy.http.HeaderLines;
 import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.http.RequestHead;
 import io.scrimplb.proxy.http.ResponseHead;
@@ -30,6 +31,7 @@ final class H2ClientStream extends MultiplexedStream implements H2Stream {
     private @Nullable UpgradedStream upgrade;
     private byte @Nullable [] webSocketKey;
     private boolean successful;
+    private boolean unknownResponseLength;
     private boolean reset;
     private boolean closed;
 
@@ -98,6 +100,11 @@ final class H2ClientStream extends MultiplexedStream implements H2Stream {
         if (unwanted.begun()) {
             unwanted.add(size, now());
             endUnwanted();
+            if (endsStream && unknownResponseLength && !grpc) {
+                // If curl 7.88 ends its request after a response without a Content-Length, it does not notice that the
+                // stream has closed until another frame arrives.
+                connection.wakePeer();
+            }
             return size + padding;
         }
         String fault = input.received(size, padding, endsStream);
@@ -173,6 +180,7 @@ final class H2ClientStream extends MultiplexedStream implements H2Stream {
     @Override
     protected void writeHead(ResponseHead head, @Nullable HeaderEdits edits, boolean last) {
         successful = head.status < 300;
+        unknownResponseLength = head.lines.contentLength == HeaderLines.NO_LENGTH;
         beforeResponsePart(last);
         output.fields(resources.responseEncoder().head(head, edits), last);
     }

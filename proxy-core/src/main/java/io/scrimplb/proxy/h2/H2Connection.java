@@ -22,6 +22,9 @@ import org.jspecify.annotations.Nullable;
  * @param <S> the stream type
  */
 abstract class H2Connection<S extends H2Stream> extends SweepableHandler implements H2Codec.Owner, FrameOutput.Watcher {
+    /** The payload of a PING that is sent by {@link #wakePeer}. Its acknowledgement must not complete a shutdown. */
+    private static final long WAKE_UP = Long.MIN_VALUE;
+
     private final H2Resources h2;
     private @Nullable ChannelHandlerContext ctx;
     private @Nullable H2Codec codec;
@@ -110,6 +113,11 @@ abstract class H2Connection<S extends H2Stream> extends SweepableHandler impleme
         return Footprint.of(context().channel()) + codec().heapBytes();
     }
 
+    /** Sends a PING whose only purpose is to make the peer read from its connection. */
+    void wakePeer() {
+        codec().encoder().writePing(context(), false, WAKE_UP, context().newPromise());
+    }
+
     /** Called when the peer has applied our SETTINGS. */
     void settingsAcknowledged() {}
 
@@ -168,7 +176,9 @@ abstract class H2Connection<S extends H2Stream> extends SweepableHandler impleme
 
         @Override
         public void onPingAckRead(ChannelHandlerContext context, long data) {
-            pingAcknowledged();
+            if (data != WAKE_UP) {
+                pingAcknowledged();
+            }
         }
     }
 

@@ -38,7 +38,11 @@ class EarlyAnswerTest {
 
     private void start(TlsEngine engine, int status) {
         HttpEndpoint endpoint = proxy.with(HttpEndpoint.start(exchange -> {
-            exchange.send(status, "too much");
+            if (exchange.target().equals("/chunked")) {
+                exchange.raw("HTTP/1.1 " + status + " Early\r\nTransfer-Encoding: chunked\r\n\r\n2\r\nno\r\n0\r\n\r\n");
+            } else {
+                exchange.send(status, "too much");
+            }
             exchange.closeAfterwards();
         }));
         proxy.by(engine)
@@ -86,6 +90,19 @@ class EarlyAnswerTest {
             assertThat(frame.is(H2Frame.RST_STREAM)).as(frame.toString()).isFalse();
             frame = client.next();
         }
+    }
+
+    /** Without a further frame, curl 7.88 can hang until the connection's idle timeout. */
+    @Test
+    void aClientThatEndsItsRequestAfterAResponseOfUnknownLengthIsWoken() throws Exception {
+        start(TlsEngine.AUTO);
+        H2Client client = proxy.with(H2Client.connect(proxy.address(CLEAR))).answeringNothing();
+        int stream = client.begin("POST", "localhost", "/chunked", "content-length: " + UPLOAD_BYTES);
+        assertThat(client.response(stream).status()).isEqualTo(413);
+
+        client.send(H2Frame.data(stream, true, new byte[0]), H2Frame.ping(1));
+
+        assertThat(client.next(H2Frame.PING, 0).flags()).isZero();
     }
 
     /** Some clients lose the response if a reset follows it. */
