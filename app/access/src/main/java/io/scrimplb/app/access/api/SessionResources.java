@@ -19,6 +19,7 @@ import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.CredentialRef;
 import io.scrimplb.proxy.transport.ClientAddresses;
 import io.scrimplb.seed.io.JsonTrees;
+import io.scrimplb.app.core.api.ReplicatedReply;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
@@ -252,8 +253,7 @@ public final class SessionResources {
      * reply lists those load balancers.
      */
     private static Reply loggedOut(Replication stored) {
-        return Reply.text(
-                stored.isProvisional() ? 202 : 200,
+        return ReplicatedReply.text(stored,
                 stored.missing().isEmpty() ? "logged out" : "logged out; " + stored.message());
     }
 

@@ -30,6 +30,11 @@ public record Replication(
         this(on, missing, on.size() <= missing.size());
     }
 
+    /** Returns whether the change exists only in memory, because no disk and no database has confirmed it. */
+    public boolean isUnsaved() {
+        return isProvisional && on.isEmpty();
+    }
+
     /** Returns a summary such as {@code provisional: saved on 1 of 2: lb-b is away}. */
     public String message() {
         String reasons = missing.entrySet().stream()

@@ -104,9 +104,12 @@ public final class AnnouncementResources {
             boolean served = write(lease.result(), json);
             Replication replication = lease.replication();
             String message = withMissing(json.path("message").asText(), replication);
-            int status = ReplicatedReply.of(replication, json).status();
+            Reply stored = ReplicatedReply.of(replication, json);
+if (replication.isUnsaved()) {
+return stored;
+}
             json.put("message", message);
-            return json(served ? status : 202, json);
+            return json(served ? stored.status() : 202, json);
         } catch (ConfigException e) {
             return Reply.text(422, e.problems().stream().map(Problem::toString).collect(Collectors.joining("; ")));
         }
@@ -155,8 +158,7 @@ public final class AnnouncementResources {
         checkAddress(address, client, claims);
         LeaseService.Stored<List<String>> ended = await(leases.end(name, address, claims));
         if (!ended.result().isEmpty()) {
-            return Reply.text(
-                    ended.replication().isProvisional() ? 202 : 200,
+            return ReplicatedReply.text(ended.replication(),
                     withMissing("removed " + String.join(", ", ended.result()), ended.replication()));
         }
         List<String> others =
