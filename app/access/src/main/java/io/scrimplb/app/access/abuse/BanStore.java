@@ -85,11 +85,12 @@ final class BanStore implements TableStorage<Ban> {
     /** Loads the saved bans, blocking on file I/O. Must be called before any task is submitted to the worker. */
     void open(FeatureContext context) {
         for (int index = 0; index < files.size(); index++) {
-            table = table.merge(files.get(index).read(BanStore::parse).orElse(List.of()), tick());
+            table = table.merge(files.get(index).read(BanStore::parse).orElse(List.of()), earliestSeconds());
             if (table.shard(index).size() > 0) {
                 files.get(index).holds(text(index));
             }
         }
+tick();
         changed.run();
         keepTicking();
         replicated.open(context, "waiting for the other load balancers to send their bans");
@@ -118,21 +119,28 @@ final class BanStore implements TableStorage<Ban> {
 
     /** Refreshes the cached time and returns it. */
     long tick() {
-        long now = TimeUnit.MILLISECONDS.toSeconds(clock.after(0));
+        long now = TimeUnit.MILLISECONDS.toSeconds(clock.medianMillis());
         nowSeconds = now;
         return now;
     }
+
+/** Returns the time by which entries are discarded. A clock that runs ahead must not delete bans for good. */
+private long earliestSeconds() {
+return TimeUnit.MILLISECONDS.toSeconds(clock.earliestMillis());
+}
 
     private void keepTicking() {
         if (ticking || table.size() == 0) {
             return;
         }
         ticking = true;
-        long step = nowSeconds / BanTable.FORGET_STEP_SECONDS;
+        long step = earliestSeconds() / BanTable.FORGET_STEP_SECONDS;
         worker.after(TICK, () -> {
             ticking = false;
-            if (tick() / BanTable.FORGET_STEP_SECONDS != step) {
-                use(table.pruned(nowSeconds), Duration.ZERO);
+            tick();
+long earliest = earliestSeconds();
+if (earliest / BanTable.FORGET_STEP_SECONDS != step) {
+                use(table.pruned(earliest), Duration.ZERO);
             }
             keepTicking();
         });
@@ -160,7 +168,8 @@ final class BanStore implements TableStorage<Ban> {
 
     @Override
     public CompletableFuture<?> merge(Optional<Member> sender, List<Ban> bans) {
-        use(table.merge(bans, tick()), FETCHED_SAVE_DELAY);
+        tick();
+use(table.merge(bans, earliestSeconds()), FETCHED_SAVE_DELAY);
         return CompletableFuture.completedFuture(true);
     }
 
