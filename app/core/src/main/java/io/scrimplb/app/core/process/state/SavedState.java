@@ -26,6 +26,10 @@ import org.slf4j.LoggerFactory;
  */
 public final class SavedState {
     private static final Duration RETRY = Duration.ofSeconds(2);
+
+/** A write that takes this long is reported as a problem. */
+private static final Duration HUNG = Duration.ofSeconds(10);
+
     private static final Logger log = LoggerFactory.getLogger(SavedState.class);
 
     private final StateDirectory directory;
@@ -54,6 +58,7 @@ public final class SavedState {
     private final Problems problems = new Problems();
     private volatile boolean unavailable;
     private volatile boolean writing;
+private volatile long writeStartNanos;
 
     SavedState(StateDirectory directory, String name, String consequence, Worker worker, List<SavedState> parts) {
         this.directory = directory;
@@ -171,7 +176,8 @@ public final class SavedState {
     private void writeNext() {
         CompletableFuture<Optional<String>> result = takeNext();
         if (result != null) {
-            writing = true;
+            writeStartNanos = worker.nanoTime();
+writing = true;
             Optional<String> failure = write();
             writing = false;
             failure.ifPresent(why -> saveAgain(RETRY));
@@ -212,10 +218,15 @@ public final class SavedState {
 
     List<Problem> problems() {
         return parts.stream()
-                .flatMap(part -> part.problems.get().stream())
+                .flatMap(part -> part.ownProblems().stream())
                 .limit(1)
                 .toList();
     }
+
+private List<Problem> ownProblems() {
+return writing && worker.nanoTime() - writeStartNanos >= HUNG.toNanos()
+? List.of(CoreProblem.STATE_NOT_SAVED.of(path(), "the disk does not respond", consequence)) : problems.get();
+}
 
     /** Stops accepting new text and starts the final write. */
     synchronized void flush() {

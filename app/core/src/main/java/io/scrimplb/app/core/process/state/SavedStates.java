@@ -114,7 +114,7 @@ public final class SavedStates implements AutoCloseable {
         return directory.path().resolve(name);
     }
 
-    /** Returns the problems of the files whose last write failed. */
+    /** Returns the problems of the files whose last write failed or does not finish. */
     public List<Problem> problems() {
         return files.stream()
                 .flatMap(file -> file.problems().stream())
