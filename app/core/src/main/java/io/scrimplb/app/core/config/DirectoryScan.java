@@ -280,7 +280,7 @@ final class DirectoryScan {
      */
     private KnownFile settle(
             List<FileStamp> stamps, FileReading latest, FileReading inForce, Instant since, Instant now) {
-        if (!first && Duration.between(since, now).compareTo(SETTLE) < 0) {
+        if (!first && Duration.between(since, now).abs().compareTo(SETTLE) < 0) {
             unsettled = true;
             return new KnownFile(stamps, latest, inForce, Optional.of(since));
         }

@@ -330,4 +330,13 @@ class DirectoryScanTest {
     private void write(String text) throws IOException {
         Files.writeString(file(), text);
     }
+
+@Test
+void reportsAnInvalidFileAfterTheClockWasSetBack() throws Exception {
+scan.scan();
+write(BAD);
+scan.scan();
+clock.advance(Duration.ofDays(-1));
+assertThat(scan.scan().problems()).hasSize(1);
+}
 }

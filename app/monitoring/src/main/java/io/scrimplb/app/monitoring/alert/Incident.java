@@ -39,6 +39,7 @@ final class Incident {
     private boolean responsible;
 
     private Instant since = Instant.EPOCH;
+private Instant pendingSince = Instant.EPOCH;
     private Instant over = Instant.EPOCH;
     private Instant lastSeen = Instant.EPOCH;
     private Instant reporterAway = Instant.EPOCH;
@@ -65,6 +66,7 @@ final class Incident {
             Reporters reporters,
             Duration after,
             Instant now) {
+        limitTimersTo(now);
         seen = found != null;
         if (found != null) {
             tracked = found;
@@ -79,12 +81,14 @@ final class Incident {
         responsible = isFirst(others, Incident::isOpen);
         if (state == State.NONE && seen) {
             state = State.PENDING;
-            since = now.truncatedTo(ChronoUnit.MILLIS);
+            pendingSince = now.truncatedTo(ChronoUnit.MILLIS);
+// Peers take an incident that began no later than 'over' for one that has ended, and would report it again.
+since = pendingSince.isAfter(over) ? pendingSince : over.plusMillis(1);
         } else if (state == State.PENDING && !seen) {
             state = State.NONE;
         }
         if (state == State.PENDING
-                && !now.isBefore(since.plus(after))
+                && !now.isBefore(pendingSince.plus(after))
                 && others.values().stream().noneMatch(other -> other.state() == State.TELLING)
                 && isFirst(others, other -> other.state() == State.PENDING)) {
             state = State.TELLING;
@@ -103,6 +107,14 @@ final class Incident {
         }
         return Optional.empty();
     }
+
+/** Restarts the timers that began in the future. Otherwise, setting the clock back would delay alerts by as much. */
+private void limitTimersTo(Instant now) {
+lastSeen = lastSeen.isAfter(now) ? now : lastSeen;
+reporterAway = reporterAway.isAfter(now) ? now : reporterAway;
+ended = ended.isAfter(now) ? now : ended;
+pendingSince = pendingSince.isAfter(now) ? now : pendingSince;
+}
 
     private void merge(SharedIncident other, Instant now) {
         if (other.over().isAfter(over)) {
