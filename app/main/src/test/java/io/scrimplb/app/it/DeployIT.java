@@ -430,19 +430,21 @@ class DeployIT {
     }
 
     @Test
-void aBackendReportsADrainThatItCannotSave() throws Exception {
-Hosted remote = new Hosted("blog");
-Path file = backendFile(new Site(rig, directory), remote, "off", application -> {});
-launch("backend", file).start().awaitLog("admin address");
-Files.createDirectories(Path.of(file + ".state", "backend", "drained", "obstacle"));
-Admin admin = new Admin(remote.adminPort);
+    void aBackendReportsADrainThatItCannotSave() throws Exception {
+        Hosted remote = new Hosted("blog");
+        Path file = backendFile(new Site(rig, directory), remote, "off", application -> {});
+        launch("backend", file).start().awaitLog("admin address");
+        Files.createDirectories(Path.of(file + ".state", "backend", "drained", "obstacle"));
+        Admin admin = new Admin(remote.adminPort);
 
-post(remote.adminPort, "/api/v1/drain");
+        post(remote.adminPort, "/api/v1/drain");
 
-Waiting.until("it reports the problem", () -> admin.get("/api/v1/status").body().contains("state-not-saved"));
-}
+        Waiting.until(
+                "it reports the problem",
+                () -> admin.get("/api/v1/status").body().contains("state-not-saved"));
+    }
 
-@Test
+    @Test
     void aRestartedLoadBalancerKnowsOfADrainBeforeTheBackendReportsIt() throws Exception {
         Site site = new Site(rig, directory);
         Hosted own = new Hosted("shop");

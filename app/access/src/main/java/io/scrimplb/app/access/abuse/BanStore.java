@@ -90,7 +90,7 @@ final class BanStore implements TableStorage<Ban> {
                 files.get(index).holds(text(index));
             }
         }
-tick();
+        tick();
         changed.run();
         keepTicking();
         replicated.open(context, "waiting for the other load balancers to send their bans");
@@ -124,10 +124,10 @@ tick();
         return now;
     }
 
-/** Returns the time by which entries are discarded. A clock that runs ahead must not delete bans for good. */
-private long earliestSeconds() {
-return TimeUnit.MILLISECONDS.toSeconds(clock.earliestMillis());
-}
+    /** Returns the time by which entries are discarded. A clock that runs ahead must not delete bans for good. */
+    private long earliestSeconds() {
+        return TimeUnit.MILLISECONDS.toSeconds(clock.earliestMillis());
+    }
 
     private void keepTicking() {
         if (ticking || table.size() == 0) {
@@ -138,8 +138,8 @@ return TimeUnit.MILLISECONDS.toSeconds(clock.earliestMillis());
         worker.after(TICK, () -> {
             ticking = false;
             tick();
-long earliest = earliestSeconds();
-if (earliest / BanTable.FORGET_STEP_SECONDS != step) {
+            long earliest = earliestSeconds();
+            if (earliest / BanTable.FORGET_STEP_SECONDS != step) {
                 use(table.pruned(earliest), Duration.ZERO);
             }
             keepTicking();
@@ -169,7 +169,7 @@ if (earliest / BanTable.FORGET_STEP_SECONDS != step) {
     @Override
     public CompletableFuture<?> merge(Optional<Member> sender, List<Ban> bans) {
         tick();
-use(table.merge(bans, earliestSeconds()), FETCHED_SAVE_DELAY);
+        use(table.merge(bans, earliestSeconds()), FETCHED_SAVE_DELAY);
         return CompletableFuture.completedFuture(true);
     }
 

@@ -11,6 +11,7 @@ import io.scrimplb.app.core.admin.AdminRequest;
 import io.scrimplb.app.core.admin.Caller;
 import io.scrimplb.app.core.admin.Reply;
 import io.scrimplb.app.core.admin.Resource;
+import io.scrimplb.app.core.api.ReplicatedReply;
 import io.scrimplb.app.core.config.PasswordHashes;
 import io.scrimplb.app.core.peers.Replication;
 import io.scrimplb.app.core.store.credentials.AccessControl;
@@ -19,7 +20,6 @@ import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.CredentialRef;
 import io.scrimplb.proxy.transport.ClientAddresses;
 import io.scrimplb.seed.io.JsonTrees;
-import io.scrimplb.app.core.api.ReplicatedReply;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
@@ -253,8 +253,8 @@ public final class SessionResources {
      * reply lists those load balancers.
      */
     private static Reply loggedOut(Replication stored) {
-        return ReplicatedReply.text(stored,
-                stored.missing().isEmpty() ? "logged out" : "logged out; " + stored.message());
+        return ReplicatedReply.text(
+                stored, stored.missing().isEmpty() ? "logged out" : "logged out; " + stored.message());
     }
 
     /**

@@ -465,31 +465,31 @@ class BansTest {
         assertThat(a.banned).isNull();
     }
 
-@Test
-void oneWrongClockOfThreeNeitherEndsNorProlongsABan() {
-List<Balancer> all = List.of(start('a'), start('b'), start('c'));
-all.get(0).ban(CLIENT, HOUR);
+    @Test
+    void oneWrongClockOfThreeNeitherEndsNorProlongsABan() {
+        List<Balancer> all = List.of(start('a'), start('b'), start('c'));
+        all.get(0).ban(CLIENT, HOUR);
 
-all.get(1).host.skew = Duration.ofDays(2).toMillis();
-pass(Duration.ofMinutes(1));
-assertThat(all).allMatch(one -> one.refuses(CLIENT));
+        all.get(1).host.skew = Duration.ofDays(2).toMillis();
+        pass(Duration.ofMinutes(1));
+        assertThat(all).allMatch(one -> one.refuses(CLIENT));
 
-all.get(1).ban("203.0.113.9", HOUR);
-all.get(1).host.skew = 0;
-pass(Duration.ofMinutes(61));
-assertThat(all).noneMatch(one -> one.refuses(CLIENT) || one.refuses("203.0.113.9"));
-}
+        all.get(1).ban("203.0.113.9", HOUR);
+        all.get(1).host.skew = 0;
+        pass(Duration.ofMinutes(61));
+        assertThat(all).noneMatch(one -> one.refuses(CLIENT) || one.refuses("203.0.113.9"));
+    }
 
-@Test
-void oneWrongClockOfTwoDeletesNoBan() {
-List<Balancer> all = List.of(start('a'), start('b'));
-all.get(0).ban(CLIENT, HOUR);
+    @Test
+    void oneWrongClockOfTwoDeletesNoBan() {
+        List<Balancer> all = List.of(start('a'), start('b'));
+        all.get(0).ban(CLIENT, HOUR);
 
-all.get(1).host.skew = Duration.ofDays(2).toMillis();
-pass(Duration.ofMinutes(1));
-all.get(1).host.skew = 0;
-pass(Duration.ofMinutes(1));
+        all.get(1).host.skew = Duration.ofDays(2).toMillis();
+        pass(Duration.ofMinutes(1));
+        all.get(1).host.skew = 0;
+        pass(Duration.ofMinutes(1));
 
-assertThat(all).allMatch(one -> one.refuses(CLIENT));
-}
+        assertThat(all).allMatch(one -> one.refuses(CLIENT));
+    }
 }

@@ -17,14 +17,14 @@ public record ReplicatedReply(String message, boolean provisional, List<String> 
     /**
      * Creates a JSON response that consists of {@code body} plus the replication status of a change. The HTTP status is
      * 200, or 202 if too few load balancers have stored the change so far. If none has stored it, the response
- * is an error in plain text.
+     * is an error in plain text.
      *
      * @param body a record or an {@code ObjectNode}. An {@code ObjectNode} is modified in place
      */
     public static Reply of(Replication replication, Object body) {
-if (replication.isUnsaved()) {
-return unsaved(replication);
-}
+        if (replication.isUnsaved()) {
+            return unsaved(replication);
+        }
         ObjectNode json = (ObjectNode) JsonBinding.STANDARD.toTree(body, Object.class);
         List<String> savedOn = replication.on().stream().sorted().toList();
         json.setAll(JsonBinding.STANDARD.toTree(new ReplicatedReply(
@@ -32,12 +32,14 @@ return unsaved(replication);
         return Reply.jsonLine(replication.isProvisional() ? 202 : 200, json);
     }
 
-/** Like {@link #of}, for a response in plain text. */
-public static Reply text(Replication replication, String message) {
-return replication.isUnsaved() ? unsaved(replication) : Reply.text(replication.isProvisional() ? 202 : 200, message);
-}
+    /** Like {@link #of}, for a response in plain text. */
+    public static Reply text(Replication replication, String message) {
+        return replication.isUnsaved()
+                ? unsaved(replication)
+                : Reply.text(replication.isProvisional() ? 202 : 200, message);
+    }
 
-private static Reply unsaved(Replication replication) {
-return Reply.text(500, "the change is in effect, but a restart may undo it (" + replication.message() + ")");
-}
+    private static Reply unsaved(Replication replication) {
+        return Reply.text(500, "the change is in effect, but a restart may undo it (" + replication.message() + ")");
+    }
 }

@@ -1,9 +1,9 @@
 package io.scrimplb.app.core.peers;
 
-import java.util.Collections;
-import java.util.ArrayList;
-import java.util.List;
 import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -54,30 +54,30 @@ public final class HybridClock {
         return Math.max(fastest, knownMillis + 1);
     }
 
-/**
- * Returns the time by which shared deadlines are set and checked, in epoch milliseconds. This is the median of all
- * known clocks, so a minority of wrong clocks has no effect. Of two middle values, the later one is used.
- */
-public long medianMillis() {
-List<Long> times = sortedMillis();
-return times.get(times.size() / 2);
-}
+    /**
+     * Returns the time by which shared deadlines are set and checked, in epoch milliseconds. This is the median of all
+     * known clocks, so a minority of wrong clocks has no effect. Of two middle values, the later one is used.
+     */
+    public long medianMillis() {
+        List<Long> times = sortedMillis();
+        return times.get(times.size() / 2);
+    }
 
-/** Returns the time of the clock that is furthest behind. Use it to decide when expired state may be deleted. */
-public long earliestMillis() {
-return sortedMillis().get(0);
-}
+    /** Returns the time of the clock that is furthest behind. Use it to decide when expired state may be deleted. */
+    public long earliestMillis() {
+        return sortedMillis().get(0);
+    }
 
-private List<Long> sortedMillis() {
-long monotonic = monotonicMillis();
-List<Long> times = new ArrayList<>();
-times.add(wall.millis());
-for (long offset : offsets.values()) {
-times.add(monotonic + offset);
-}
-Collections.sort(times);
-return times;
-}
+    private List<Long> sortedMillis() {
+        long monotonic = monotonicMillis();
+        List<Long> times = new ArrayList<>();
+        times.add(wall.millis());
+        for (long offset : offsets.values()) {
+            times.add(monotonic + offset);
+        }
+        Collections.sort(times);
+        return times;
+    }
 
     /** Returns the unadjusted local wall clock time in epoch milliseconds. */
     long wallMillis() {

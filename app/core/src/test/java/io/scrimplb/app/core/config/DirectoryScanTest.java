@@ -331,12 +331,12 @@ class DirectoryScanTest {
         Files.writeString(file(), text);
     }
 
-@Test
-void reportsAnInvalidFileAfterTheClockWasSetBack() throws Exception {
-scan.scan();
-write(BAD);
-scan.scan();
-clock.advance(Duration.ofDays(-1));
-assertThat(scan.scan().problems()).hasSize(1);
-}
+    @Test
+    void reportsAnInvalidFileAfterTheClockWasSetBack() throws Exception {
+        scan.scan();
+        write(BAD);
+        scan.scan();
+        clock.advance(Duration.ofDays(-1));
+        assertThat(scan.scan().problems()).hasSize(1);
+    }
 }

@@ -39,7 +39,7 @@ final class Incident {
     private boolean responsible;
 
     private Instant since = Instant.EPOCH;
-private Instant pendingSince = Instant.EPOCH;
+    private Instant pendingSince = Instant.EPOCH;
     private Instant over = Instant.EPOCH;
     private Instant lastSeen = Instant.EPOCH;
     private Instant reporterAway = Instant.EPOCH;
@@ -82,8 +82,8 @@ private Instant pendingSince = Instant.EPOCH;
         if (state == State.NONE && seen) {
             state = State.PENDING;
             pendingSince = now.truncatedTo(ChronoUnit.MILLIS);
-// Peers take an incident that began no later than 'over' for one that has ended, and would report it again.
-since = pendingSince.isAfter(over) ? pendingSince : over.plusMillis(1);
+            // Peers take an incident that began no later than 'over' for one that has ended, and would report it again.
+            since = pendingSince.isAfter(over) ? pendingSince : over.plusMillis(1);
         } else if (state == State.PENDING && !seen) {
             state = State.NONE;
         }
@@ -108,13 +108,13 @@ since = pendingSince.isAfter(over) ? pendingSince : over.plusMillis(1);
         return Optional.empty();
     }
 
-/** Restarts the timers that began in the future. Otherwise, setting the clock back would delay alerts by as much. */
-private void limitTimersTo(Instant now) {
-lastSeen = lastSeen.isAfter(now) ? now : lastSeen;
-reporterAway = reporterAway.isAfter(now) ? now : reporterAway;
-ended = ended.isAfter(now) ? now : ended;
-pendingSince = pendingSince.isAfter(now) ? now : pendingSince;
-}
+    /** Restarts the timers that began in the future. Otherwise, setting the clock back would delay alerts by as much. */
+    private void limitTimersTo(Instant now) {
+        lastSeen = lastSeen.isAfter(now) ? now : lastSeen;
+        reporterAway = reporterAway.isAfter(now) ? now : reporterAway;
+        ended = ended.isAfter(now) ? now : ended;
+        pendingSince = pendingSince.isAfter(now) ? now : pendingSince;
+    }
 
     private void merge(SharedIncident other, Instant now) {
         if (other.over().isAfter(over)) {

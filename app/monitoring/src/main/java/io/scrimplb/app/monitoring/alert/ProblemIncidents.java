@@ -137,9 +137,9 @@ final class ProblemIncidents {
             }
             if (!episode.firing()) {
                 open.remove(key);
-} else if (now.isBefore(episode.lastSeen())) {
-// The clock was set back. Do not hold the incident open until it has caught up.
-open.remove(key);
+            } else if (now.isBefore(episode.lastSeen())) {
+                // The clock was set back. Do not hold the incident open until it has caught up.
+                open.remove(key);
             } else if (now.isBefore(episode.lastSeen().plus(episode.hold()))) {
                 present.put(key, episode.tracked());
             } else if (!now.isBefore(episode.lastSeen().plus(episode.hold()).plus(after.dividedBy(2)))) {

@@ -193,15 +193,15 @@ class IncidentTableTest {
         assertThat(incident.tracked().problem().sentence()).isEqualTo("blog is down");
     }
 
-@Test
-void anIncidentThatReturnsAfterTheClockWasSetBackIsToldOnce() {
-all(true);
-pass(100);
-all(false);
-pass(60);
-now = now.minus(Duration.ofDays(1));
-all(true);
-pass(200);
-assertThat(told).containsExactly("a began", "a ended", "a began");
-}
+    @Test
+    void anIncidentThatReturnsAfterTheClockWasSetBackIsToldOnce() {
+        all(true);
+        pass(100);
+        all(false);
+        pass(60);
+        now = now.minus(Duration.ofDays(1));
+        all(true);
+        pass(200);
+        assertThat(told).containsExactly("a began", "a ended", "a began");
+    }
 }

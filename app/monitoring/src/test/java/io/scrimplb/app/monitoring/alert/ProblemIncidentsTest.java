@@ -119,19 +119,19 @@ class ProblemIncidentsTest {
         assertThat(sent).containsExactly("blog0 needs attention");
     }
 
-@Test
-void settingTheClockBackDelaysNoAlert() {
-last(20, applications("blog", 1));
-now = now.minus(Duration.ofDays(1));
-last(70, applications("blog", 1));
-assertThat(sent).containsExactly("blog0 needs attention");
-}
+    @Test
+    void settingTheClockBackDelaysNoAlert() {
+        last(20, applications("blog", 1));
+        now = now.minus(Duration.ofDays(1));
+        last(70, applications("blog", 1));
+        assertThat(sent).containsExactly("blog0 needs attention");
+    }
 
-@Test
-void settingTheClockBackKeepsNoIncidentOpen() {
-last(70, applications("blog", 1));
-now = now.minus(Duration.ofDays(1));
-last(40, List.of());
-assertThat(sent).containsExactly("blog0 needs attention", "Solved: blog0 needs attention");
-}
+    @Test
+    void settingTheClockBackKeepsNoIncidentOpen() {
+        last(70, applications("blog", 1));
+        now = now.minus(Duration.ofDays(1));
+        last(40, List.of());
+        assertThat(sent).containsExactly("blog0 needs attention", "Solved: blog0 needs attention");
+    }
 }

@@ -105,9 +105,9 @@ public final class AnnouncementResources {
             Replication replication = lease.replication();
             String message = withMissing(json.path("message").asText(), replication);
             Reply stored = ReplicatedReply.of(replication, json);
-if (replication.isUnsaved()) {
-return stored;
-}
+            if (replication.isUnsaved()) {
+                return stored;
+            }
             json.put("message", message);
             return json(served ? stored.status() : 202, json);
         } catch (ConfigException e) {
@@ -158,7 +158,8 @@ return stored;
         checkAddress(address, client, claims);
         LeaseService.Stored<List<String>> ended = await(leases.end(name, address, claims));
         if (!ended.result().isEmpty()) {
-            return ReplicatedReply.text(ended.replication(),
+            return ReplicatedReply.text(
+                    ended.replication(),
                     withMissing("removed " + String.join(", ", ended.result()), ended.replication()));
         }
         List<String> others =

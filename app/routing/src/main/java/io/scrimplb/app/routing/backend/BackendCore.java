@@ -127,9 +127,9 @@ public final class BackendCore {
                 Feature.onOpen(to -> {
                     to.addListener(status);
                     to.addProblems(watch::problems);
-if (files.isPresent()) {
-to.addProblems(files.get()::problems);
-}
+                    if (files.isPresent()) {
+                        to.addProblems(files.get()::problems);
+                    }
                     to.addCheck(watch::check);
                     to.addResources(List.of(ReloadResource.of(Role.BACKEND, this::reload)));
                 }),

@@ -27,8 +27,8 @@ import org.slf4j.LoggerFactory;
 public final class SavedState {
     private static final Duration RETRY = Duration.ofSeconds(2);
 
-/** A write that takes this long is reported as a problem. */
-private static final Duration HUNG = Duration.ofSeconds(10);
+    /** A write that takes this long is reported as a problem. */
+    private static final Duration HUNG = Duration.ofSeconds(10);
 
     private static final Logger log = LoggerFactory.getLogger(SavedState.class);
 
@@ -58,7 +58,7 @@ private static final Duration HUNG = Duration.ofSeconds(10);
     private final Problems problems = new Problems();
     private volatile boolean unavailable;
     private volatile boolean writing;
-private volatile long writeStartNanos;
+    private volatile long writeStartNanos;
 
     SavedState(StateDirectory directory, String name, String consequence, Worker worker, List<SavedState> parts) {
         this.directory = directory;
@@ -177,7 +177,7 @@ private volatile long writeStartNanos;
         CompletableFuture<Optional<String>> result = takeNext();
         if (result != null) {
             writeStartNanos = worker.nanoTime();
-writing = true;
+            writing = true;
             Optional<String> failure = write();
             writing = false;
             failure.ifPresent(why -> saveAgain(RETRY));
@@ -223,10 +223,11 @@ writing = true;
                 .toList();
     }
 
-private List<Problem> ownProblems() {
-return writing && worker.nanoTime() - writeStartNanos >= HUNG.toNanos()
-? List.of(CoreProblem.STATE_NOT_SAVED.of(path(), "the disk does not respond", consequence)) : problems.get();
-}
+    private List<Problem> ownProblems() {
+        return writing && worker.nanoTime() - writeStartNanos >= HUNG.toNanos()
+                ? List.of(CoreProblem.STATE_NOT_SAVED.of(path(), "the disk does not respond", consequence))
+                : problems.get();
+    }
 
     /** Stops accepting new text and starts the final write. */
     synchronized void flush() {

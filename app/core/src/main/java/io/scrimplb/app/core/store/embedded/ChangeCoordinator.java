@@ -111,6 +111,9 @@ final class ChangeCoordinator {
          */
         private final Set<String> inDoubt = new HashSet<>();
 
+        /** The ids of the load balancers that refused this edit because they cannot write to their disks. */
+        private final Set<String> unwritable = new HashSet<>();
+
         private Request(Edit edit, Callback callback, long deadline) {
             this.edit = edit;
             this.callback = callback;
@@ -217,14 +220,14 @@ final class ChangeCoordinator {
 
     /**
      * Returns the ID of the coordinator, or empty if we are the coordinator. The oldest responsive load balancer has
-     * this role and commits all edits.
+     * this role and commits all edits. If it cannot write an edit to its disk, the next oldest takes its place.
      */
-    private Optional<String> coordinator() {
+    private Optional<String> coordinator(Request request) {
         return peers.view()
                 .flatMap(view -> view.all().stream()
                         .map(Member::id)
                         .takeWhile(id -> !id.equals(view.self().id()))
-                        .filter(id -> replicated.stateOf(id) != PeerState.SILENT)
+                        .filter(id -> replicated.stateOf(id) != PeerState.SILENT && !request.unwritable.contains(id))
                         .findFirst());
     }
 
@@ -235,7 +238,7 @@ final class ChangeCoordinator {
             // If-Match header could be checked against a stale revision.
             return;
         }
-        Optional<String> coordinator = millisLeft > 0 ? coordinator() : Optional.empty();
+        Optional<String> coordinator = millisLeft > 0 ? coordinator(request) : Optional.empty();
         try {
             Revision revision = revisionFor(request);
             if (coordinator.isPresent()) {
@@ -287,6 +290,9 @@ final class ChangeCoordinator {
             request.inDoubt.remove(coordinator);
             refused.history().ifPresent(this::merge);
             if (refused.kind() == StoreException.Kind.CHANGED && request.tries++ < MAX_TRIES) {
+                propose(request);
+            } else if (refused.kind() == StoreException.Kind.DISK) {
+                request.unwritable.add(coordinator);
                 propose(request);
             } else {
                 refuse(request, new StoreException(refused.kind(), refused.message()));

@@ -6,12 +6,12 @@ import io.scrimplb.app.core.process.CoreProblem;
 import io.scrimplb.app.core.process.ManualWorker;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.model.problem.Problem;
-import java.util.ArrayList;
-import java.util.List;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
@@ -87,20 +87,20 @@ final class SavedStateTest {
         assertThat(saved).hasContent("saved");
     }
 
-@Test
-void aWriteThatHangsIsAProblemUntilItEnds() {
-try (SavedStates files = new SavedStates(new StateDirectory(state), name -> worker)) {
-List<Problem> duringWrite = new ArrayList<>();
-var unused = files.file("a", "").save(() -> {
-duringWrite.addAll(files.problems());
-worker.advance(Duration.ofSeconds(10));
-duringWrite.addAll(files.problems());
-return "text";
-});
-worker.runDue();
+    @Test
+    void aWriteThatHangsIsAProblemUntilItEnds() {
+        try (SavedStates files = new SavedStates(new StateDirectory(state), name -> worker)) {
+            List<Problem> duringWrite = new ArrayList<>();
+            var unused = files.file("a", "").save(() -> {
+                duringWrite.addAll(files.problems());
+                worker.advance(Duration.ofSeconds(10));
+                duringWrite.addAll(files.problems());
+                return "text";
+            });
+            worker.runDue();
 
-assertThat(duringWrite).map(Problem::code).containsExactly(CoreProblem.STATE_NOT_SAVED);
-assertThat(files.problems()).isEmpty();
-}
-}
+            assertThat(duringWrite).map(Problem::code).containsExactly(CoreProblem.STATE_NOT_SAVED);
+            assertThat(files.problems()).isEmpty();
+        }
+    }
 }

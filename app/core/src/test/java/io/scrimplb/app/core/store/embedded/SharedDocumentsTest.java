@@ -429,6 +429,17 @@ final class SharedDocumentsTest {
     }
 
     @Test
+    void aFullDiskOfTheCoordinatorBlocksNoChangeAtAnotherLoadBalancer() {
+        startBoth();
+        a.files.full = true;
+        put(b, "applications/blog", 1);
+        cluster.run(1_000);
+
+        assertThat(answers).containsExactly("on [lb-b], not on {lb-a=cannot write it: No space left on device}");
+        assertThat(applications(a)).isEqualTo(Map.of("blog", "{\"value\":1}")).isEqualTo(applications(b));
+    }
+
+    @Test
     void aFullDiskOfTheOtherLoadBalancerIsSaidAndItsOwnRefusesTheChange() {
         startBoth();
         b.files.full = true;
