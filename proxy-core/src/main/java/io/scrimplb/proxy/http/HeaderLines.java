@@ -18,6 +18,9 @@ public final class HeaderLines {
     /** Returned by {@link #parse} if there are more lines than allowed. */
     public static final String TOO_MANY = "too many header lines";
 
+/** Maximum number of options in the {@code Connection} headers of a message. Each is compared with every line. */
+private static final int MAX_CONNECTION_OPTIONS = 100;
+
     public byte[] bytes = new byte[0];
 
     /** Number of parsed lines, which is the number of valid elements in each array. */
@@ -112,10 +115,7 @@ public final class HeaderLines {
         if (head[at + 1] != '\n' || at + 2 != end) {
             return fault(at, "a bare CR in the header");
         }
-        if (namesFields) {
-            dropFieldsNamedInConnection();
-        }
-        return null;
+        return namesFields ? dropFieldsNamedInConnection() : null;
     }
 
     private String fault(int line, String what) {
@@ -200,7 +200,9 @@ public final class HeaderLines {
         }
     }
 
-    private void dropFieldsNamedInConnection() {
+    /** Returns an error message if there are too many options, and otherwise null. */
+private @Nullable String dropFieldsNamedInConnection() {
+int options = 0;
         for (int c = 0; c < count; c++) {
             if (kind[c] != HeaderField.CONNECTION) {
                 continue;
@@ -212,11 +214,9 @@ public final class HeaderLines {
                     at++;
                 }
                 if (at > from) {
-                    drop(from, at);
-                }
-                at++;
-            }
-        }
+                    if (++options > MAX_CONNECTION_OPTIONS) { return fault(nameStart[c], "too many options in the Connection header"); }
+drop(from, at); } at++; } }
+return null;
     }
 
     private void drop(int from, int to) {

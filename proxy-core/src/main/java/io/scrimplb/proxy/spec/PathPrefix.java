@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.spec;
 
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -12,7 +13,10 @@ public final class PathPrefix {
      * Finds syntax that suggests a pattern rather than a literal path, as in {@code /api*}, {@code /users/:id} or
      * {@code /a,/b}.
      */
-    private static final Pattern PATTERN = Pattern.compile("\\.[*+]|[*^|{\\[<]|\\$$|(?<=/):|,/|\\((?=.*[*+?|])");
+    private static final Pattern PATTERN = Pattern.compile("\\.[*+]|[*^|{\\[<]|\\$$|(?<=/):|,/");
+
+/** Matches a path up to the start of a group, as in {@code /(a|b)}. Only the first parenthesis needs to be tried. */
+private static final Pattern BEFORE_GROUP = Pattern.compile("[^(]*+(?=\\(.*[*+?|])");
 
     /** Matches a regular expression anchor or nginx location modifier before the path. */
     private static final Pattern MODIFIER = Pattern.compile("^[~^=* ]+(?=/)");
@@ -48,7 +52,7 @@ public final class PathPrefix {
      * this one supports only plain prefixes.
      */
     public static boolean isPattern(String path) {
-        return PATTERN.matcher(path).find() || MODIFIER.matcher(path).find();
+        return PATTERN.matcher(path).find() || BEFORE_GROUP.matcher(path).lookingAt() || MODIFIER.matcher(path).find();
     }
 
     /**
@@ -61,7 +65,10 @@ public final class PathPrefix {
 
     /** Returns the literal prefix of a pattern, such as {@code /admin} for {@code ^/admin/.+}. */
     public static String beforePattern(String path) {
-        String prefix = PATTERN.split(MODIFIER.matcher(path).replaceFirst(""), 2)[0].replaceFirst("/+$", "");
+        String text = MODIFIER.matcher(path).replaceFirst("");
+Matcher group = BEFORE_GROUP.matcher(text);
+int end = Math.min(PATTERN.split(text, 2)[0].length(), group.lookingAt() ? group.end() : text.length());
+String prefix = text.substring(0, end).replaceFirst("(?<!/)/++$", "");
         return prefix.startsWith("/") ? prefix : "/";
     }
 }

@@ -49,7 +49,7 @@ final class LocalTargetSchema {
 
     private static final ScalarType<String> FILE_PATH = new ScalarType<>("path", text -> {
         String path = ScalarTypes.TEXT.parse(text).startsWith("/") ? text : "/" + text;
-        if (!path.matches("(/[^/?.][^/?]*)+")) {
+        if (!path.matches("(/[^/?.][^/?]*)++")) {
             throw new BadValueException(
                     "must be the path of a file within 'dir', such as /index.html or /index.php, without a query"
                             + " or a leading dot, not " + QuotedText.quote(text));
